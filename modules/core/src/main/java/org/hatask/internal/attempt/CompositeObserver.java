@@ -1,5 +1,6 @@
 package org.hatask.internal.attempt;
 
+import java.util.concurrent.Executor;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -65,5 +66,10 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
     @Override
     public RunObserver scheduledRunStarted(TaskDefinition task) {
         return first.scheduledRunStarted(task).around(second.scheduledRunStarted(task));
+    }
+
+    @Override
+    public Executor inCurrentTrace(Executor threads) {
+        return second.inCurrentTrace(first.inCurrentTrace(threads));
     }
 }

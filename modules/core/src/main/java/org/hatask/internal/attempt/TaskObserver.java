@@ -1,6 +1,7 @@
 package org.hatask.internal.attempt;
 
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,11 @@ public interface TaskObserver {
     /** Reports, directly after {@link #runStarted}, that a schedule has started this run of a {@code @Scheduled} method. */
     default RunObserver scheduledRunStarted(TaskDefinition task) {
         return RunObserver.NONE;
+    }
+
+    /** Returns an executor that runs each job inside the trace that the current thread has now. */
+    default Executor inCurrentTrace(Executor threads) {
+        return threads;
     }
 
     /** Observes one call on the calling node. */

@@ -1,9 +1,9 @@
 package org.hatask.internal.context;
 
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.hatask.internal.definition.TaskDefinition;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
@@ -56,7 +56,7 @@ public interface CallerContext {
         return Optional.empty();
     }
 
-    /** Removes all values from the current thread, after every attempt. */
+    /** Removes all values from the current thread, after every attempt and callback. */
     void clear();
 
     /** Returns a Mono that makes the call for each subscriber. During the call, {@link #capture} sees the subscriber's user. */
@@ -64,9 +64,13 @@ public interface CallerContext {
         return Mono.deferContextual(call);
     }
 
-    /** Returns an executor whose threads have the current thread's user. Callbacks on the result of a call run there. */
-    default Executor withUser(Executor callbacks) {
-        return callbacks;
+    /**
+     * Returns an action that gives its thread the current thread's user and a copy of its values. Callbacks on a future run after it.
+     *
+     * @param captured the result of {@link #capture} or {@link #captureForStore} on this thread; null to serialize the values now
+     */
+    default Runnable captureForCallbacks(@Nullable String captured) {
+        return () -> {};
     }
 
     /** Returns the current thread's values that reactive code expects in the Reactor context. */

@@ -3,7 +3,6 @@ package org.hatask.internal.context;
 import java.security.Principal;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.hatask.FailedTask;
@@ -76,9 +75,13 @@ public final class UserContext implements CallerContext {
     }
 
     private String addUser(String values, Function<Authentication, String> writer) {
-        Optional<Authentication> reactiveUser = subscriber.get();
-        Authentication user = reactiveUser != null ? reactiveUser.orElse(null) : currentUser();
+        Authentication user = callingUser();
         return user == null ? values : values + "\t" + writer.apply(user);
+    }
+
+    private @Nullable Authentication callingUser() {
+        Optional<Authentication> reactiveUser = subscriber.get();
+        return reactiveUser != null ? reactiveUser.orElse(null) : currentUser();
     }
 
     private @Nullable Authentication currentUser() {
@@ -191,21 +194,15 @@ public final class UserContext implements CallerContext {
                 }));
     }
 
+    /** Passes on the user itself and not a copy, because the callback is the caller's own code. */
     @Override
-    public Executor withUser(Executor callbacks) {
-        Authentication user = currentUser();
-        if (user == null) {
-            return callbacks;
-        }
-        return callback -> callbacks.execute(() -> {
-            Authentication before = currentUser();
+    public Runnable captureForCallbacks(@Nullable String captured) {
+        Authentication user = callingUser();
+        Runnable restoreOthers = others.captureForCallbacks(captured == null ? null : captured.split("\t", 2)[0]);
+        return () -> {
             setUser(user);
-            try {
-                callback.run();
-            } finally {
-                setUser(before);
-            }
-        });
+            restoreOthers.run();
+        };
     }
 
     @Override

@@ -22,7 +22,6 @@ import org.hatask.HaTaskRejectedException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.OffRole;
 import org.hatask.Role;
-import org.hatask.TaskArgumentException;
 import org.hatask.TaskContext;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
@@ -38,6 +37,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.pool.KeyQueues;
@@ -64,7 +64,7 @@ public final class Dispatcher implements AutoCloseable {
     private final LinkTransport transport;
     private final NodeLoads loads;
     private final RetryBudget budget;
-    private final Executor callbacks;
+    private final Callbacks callbacks;
     private final ValueCopier copier;
     private final TaskObserver observer;
     private final CallEnvironment environment;
@@ -107,8 +107,7 @@ public final class Dispatcher implements AutoCloseable {
      * @param loads counts this node's attempts on other nodes
      * @param budget limits the number of retries
      * @param electionWait how long a call waits for a node that can accept the call
-     * @param callbacks runs the later actions of asynchronous calls, and the callbacks on their futures; a blocked
-     *     job must not delay other jobs
+     * @param callbacks runs the later actions of asynchronous calls, and the callbacks on their futures
      * @param observer is notified of every call
      * @param copier copies the arguments and results of local attempts
      */
@@ -122,7 +121,7 @@ public final class Dispatcher implements AutoCloseable {
             NodeLoads loads,
             RetryBudget budget,
             Duration electionWait,
-            Executor callbacks,
+            Callbacks callbacks,
             TaskObserver observer,
             ValueCopier copier) {
         this.cluster = cluster;
@@ -180,12 +179,13 @@ public final class Dispatcher implements AutoCloseable {
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) throws Throwable {
         int depth = checkedDepth(task);
         ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
+        String context = executor.callerContext().capture(task.name());
         TaskCallState state = stateOf(task);
         if (task.placement().role() == Role.ALL) {
-            callAll(task, state, arguments, snapshot, depth);
+            callAll(task, state, arguments, snapshot, context, depth);
             return null;
         }
-        Execution execution = newExecution(task, state, arguments, depth);
+        Execution execution = newExecution(task, state, arguments, context, depth);
         Runnable finished = register();
         try {
             return call(execution, task, state, snapshot);
@@ -202,6 +202,7 @@ public final class Dispatcher implements AutoCloseable {
             TaskCallState state,
             @Nullable Object[] arguments,
             ValueCopier.ArgumentSnapshot snapshot,
+            String context,
             int depth) {
         String taskId = idPrefix + ids.next();
         long startNanos = System.nanoTime();
@@ -211,10 +212,10 @@ public final class Dispatcher implements AutoCloseable {
         Throwable error = null;
         try {
             for (Node member : awaitMembers(task, taskId)) {
-                Call pinned = newCall(task, taskId, state, arguments, depth);
+                Call pinned = newCall(task, taskId, state, arguments, context, depth);
                 Target target = new PinnedTarget(pinned, member, environment);
                 Execution execution = new Execution(pinned, target, observed.forMember(), environment);
-                AsyncCall part = new AsyncCall(state, snapshot, execution, depth);
+                AsyncCall part = new AsyncCall(state, snapshot, execution, context);
                 call.add(member, execution, part.result);
                 part.advance();
             }
@@ -404,16 +405,16 @@ public final class Dispatcher implements AutoCloseable {
 
     /** Starts a call of a method that returns a future, without blocking. Cancelling the future stops the attempt. */
     public CompletableFuture<@Nullable Object> callAsync(TaskDefinition task, @Nullable Object[] arguments) {
-        int depth;
-        ValueCopier.ArgumentSnapshot snapshot;
+        AsyncCall call;
         try {
-            depth = checkedDepth(task);
-            snapshot = copier.snapshot(task, arguments);
-        } catch (TaskArgumentException | HaTaskRejectedException e) {
+            int depth = checkedDepth(task);
+            ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
+            String context = executor.callerContext().capture(task.name());
+            TaskCallState state = stateOf(task);
+            call = new AsyncCall(state, snapshot, newExecution(task, state, arguments, context, depth), context);
+        } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(FutureFailures.wrap(e));
         }
-        TaskCallState state = stateOf(task);
-        AsyncCall call = new AsyncCall(state, snapshot, newExecution(task, state, arguments, depth), depth);
         Runnable finished = register();
         call.whenDone(finished);
         call.advance();
@@ -429,8 +430,10 @@ public final class Dispatcher implements AutoCloseable {
         private final TaskCallState state;
         private final ValueCopier.ArgumentSnapshot arguments;
         private final Execution execution;
-        private final int depth;
-        private final Executor callerCallbacks = executor.callerContext().withUser(callbacks);
+
+        /** Runs the later actions, the last of which runs the callbacks on the result. */
+        private final Executor continuation;
+
         private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
 
         /** The pending attempt or query, which is cancelled together with the call. */
@@ -439,11 +442,11 @@ public final class Dispatcher implements AutoCloseable {
         /** The latest wait, which a cancellation ends. */
         private volatile @Nullable CompletableFuture<?> pendingWait;
 
-        AsyncCall(TaskCallState state, ValueCopier.ArgumentSnapshot arguments, Execution execution, int depth) {
+        AsyncCall(TaskCallState state, ValueCopier.ArgumentSnapshot arguments, Execution execution, String context) {
             this.state = state;
             this.arguments = arguments;
             this.execution = execution;
-            this.depth = depth;
+            this.continuation = callbacks.forCurrentCaller(context);
             whenDone(this::cancelIfCancelled);
         }
 
@@ -465,17 +468,6 @@ public final class Dispatcher implements AutoCloseable {
             if (wait != null && result.isDone()) {
                 wait.complete(null);
             }
-        }
-
-        /**
-         * Runs a later action. Callbacks on the result continue the caller's work, so their calls have the {@linkplain
-         * Nesting depth} of this call.
-         */
-        private void resume(Runnable action) {
-            callerCallbacks.execute(() -> Nesting.<@Nullable Void>continueAt(depth, () -> {
-                action.run();
-                return null;
-            }));
         }
 
         /** Runs actions until the call has finished or must wait. */
@@ -503,7 +495,7 @@ public final class Dispatcher implements AutoCloseable {
                 CompletableFuture<?> wakeUp = wakeUp(state, wait);
                 pendingWait = wakeUp;
                 cancelIfCancelled();
-                wakeUp.whenCompleteAsync((done, error) -> advance(), this::resume);
+                wakeUp.whenCompleteAsync((done, error) -> advance(), continuation);
             } else if (action instanceof Action.Return finished) {
                 record(state, false, execution);
                 result.complete(finished.value());
@@ -528,7 +520,7 @@ public final class Dispatcher implements AutoCloseable {
             cancelIfCancelled();
             Attempt attempt = request.attempt();
             Timeouts.completeAfter(pending.copy(), timeoutOutcome(attempt), attempt.deadlineNanos() - System.nanoTime())
-                    .whenCompleteAsync((outcome, error) -> onOutcome(request, pending, outcome, error), this::resume);
+                    .whenCompleteAsync((outcome, error) -> onOutcome(request, pending, outcome, error), continuation);
             return false;
         }
 
@@ -552,15 +544,21 @@ public final class Dispatcher implements AutoCloseable {
         }
     }
 
-    private Execution newExecution(TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, int depth) {
+    private Execution newExecution(
+            TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, String context, int depth) {
         String taskId = idPrefix + ids.next();
-        Call call = newCall(task, taskId, state, arguments, depth);
+        Call call = newCall(task, taskId, state, arguments, context, depth);
         return new Execution(
                 call, new BalancedTarget(call, environment), observer.callStarted(task, taskId), environment);
     }
 
     private Call newCall(
-            TaskDefinition task, String taskId, TaskCallState state, @Nullable Object[] arguments, int depth) {
+            TaskDefinition task,
+            String taskId,
+            TaskCallState state,
+            @Nullable Object[] arguments,
+            String context,
+            int depth) {
         budget.recordCall();
         Duration callerRemaining =
                 TaskContext.find().map(TaskContext::remaining).orElse(null);
@@ -570,7 +568,7 @@ public final class Dispatcher implements AutoCloseable {
                 task,
                 taskId,
                 state.retry(),
-                executor.callerContext().capture(task.name()),
+                context,
                 localOnly,
                 task.placement().balance().key(arguments),
                 Nesting.keysOfNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),

@@ -7,7 +7,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -59,7 +58,7 @@ final class MethodCaller {
      * Cancels futures, whose callbacks may block, and finishes asynchronous parents of batches. Never closed, because attempts are still stopped after the executor
      * has closed.
      */
-    private final ExecutorService cancellations = Executors.newCachedThreadPool(EngineThreads.numbered("ha-cancel-"));
+    private final Executor cancellations;
 
     private volatile Children.Factory childrenFactory = (task, attempt, journal) -> {
         throw new HaException(
@@ -80,6 +79,8 @@ final class MethodCaller {
         this.callerContext = callerContext;
         this.threadState = threadState;
         this.listener = listener;
+        this.cancellations =
+                threadState.clearAfterEachJob(Executors.newCachedThreadPool(EngineThreads.numbered("ha-cancel-")));
         this.retryLog = new RetryLog(nanoTime);
     }
 

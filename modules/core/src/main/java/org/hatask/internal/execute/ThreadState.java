@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.hatask.internal.config.OptionalMethods;
 import org.hatask.internal.context.CallerContext;
@@ -17,7 +18,7 @@ import org.springframework.format.datetime.standard.DateTimeContextHolder;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Keeps the state of one task from reaching the next task on a reused thread. Clears the thread-locals of
+ * Keeps the state of one task or callback from reaching the next one on a reused thread. Clears the thread-locals of
  * well-known holder classes, such as the MDC and Spring's transaction and request holders. Holders of
  * optional libraries are looked up by name. Thread-safe.
  */
@@ -71,13 +72,27 @@ final class ThreadState {
 
     /** Removes the state that an attempt has left on the current thread. */
     void clear(RunningAttempt attempt) {
-        if (attempt.isOnCallerThread()) {
-            return;
+        if (!attempt.isOnCallerThread()) {
+            clear();
         }
+    }
+
+    /** Returns an executor that removes the state that each job has left on its thread. */
+    Executor clearAfterEachJob(Executor threads) {
+        return job -> threads.execute(() -> {
+            try {
+                job.run();
+            } finally {
+                clear();
+            }
+        });
+    }
+
+    private void clear() {
         for (Runnable cleaner : cleaners) {
             try {
                 cleaner.run();
-            } catch (RuntimeException | LinkageError e) {
+            } catch (RuntimeException | Error e) {
                 if (!failureLogged) {
                     failureLogged = true;
                     log.warn(
@@ -87,7 +102,7 @@ final class ThreadState {
                 }
             }
         }
-        prepare(attempt);
+        Thread.currentThread().setContextClassLoader(loader);
         Thread.interrupted();
     }
 }

@@ -119,6 +119,15 @@ public final class PageHelperSupport implements CallerCheck {
                 }
             }
 
+            /** Omits the page, which the task has consumed. */
+            @Override
+            public Runnable captureForCallbacks(@Nullable String captured) {
+                return others.captureForCallbacks(
+                        captured != null && captured.startsWith(PREFIX)
+                                ? captured.substring(captured.indexOf(';') + 1)
+                                : captured);
+            }
+
             @Override
             public void clear() {
                 clearPendingPage();

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.internal.attempt.TaskCodec;
@@ -29,6 +28,7 @@ import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.dispatch.ValueCopier;
 import org.hatask.internal.execute.ArgumentChanges;
+import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.pool.CallbackThreads;
@@ -83,7 +83,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     private final ShutdownDeadline deadline;
     private final TaskRegistrar registrar;
     private final ClusterKeys keys;
-    private final CallbackThreads callbacks = new CallbackThreads();
+    private final CallbackThreads callbackThreads = new CallbackThreads();
+    private final Callbacks callbacks;
     private final CallerContexts callers;
     private final TaskInvoker invoker;
     private final SubmissionCheck submissionCheck;
@@ -134,6 +135,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         invoker = new TaskInvoker(registrar.proxies(), callers.context());
         submissionCheck = new SubmissionCheck(beans, registrar.proxies(), callers.context());
         TaskObserver observer = newObserver();
+        callbacks = new Callbacks(callbackThreads, registrar.proxies().classLoader(), callers.context(), observer);
         health = newHealth();
         // Links in memory load no certificates, because these may not exist where tests run.
         linkPort = network == null ? new LinkPort(settings, cluster.identity, context) : null;
@@ -356,7 +358,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return registrar;
     }
 
-    public Executor callbacks() {
+    public Callbacks callbacks() {
         return callbacks;
     }
 
@@ -431,6 +433,6 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         marks.close();
         deadline.close(transport, "the links");
         executor.close();
-        callbacks.close();
+        callbackThreads.close();
     }
 }

@@ -19,6 +19,7 @@ import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.context.CallerContext;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -147,6 +148,25 @@ public final class PropagatedContext implements CallerContext {
     }
 
     @Override
+    public Runnable captureForCallbacks(@Nullable String captured) {
+        String values = captured != null ? captured : captureWithoutCall();
+        return values.isEmpty() ? () -> {} : () -> restore(values);
+    }
+
+    /** Throws nothing, because the caller only waits for a result, and may attach no callback at all. */
+    private String captureWithoutCall() {
+        try {
+            return capture("HaTasks.result");
+        } catch (RuntimeException e) {
+            log.warn(
+                    "The caller's context cannot be copied, so the callbacks on the future of HaTasks.result(…) run without it."
+                            + " Check the registered ThreadLocalAccessors, and the length of their values",
+                    e);
+            return "";
+        }
+    }
+
+    @Override
     public void clear() {
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
             try {
@@ -157,7 +177,7 @@ public final class PropagatedContext implements CallerContext {
                     // Without an argument, setValue removes the value.
                     accessor.setValue();
                 }
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
                 if (loggedUnclearedKeys.add(accessor.key())) {
                     log.warn(
                             "The context value '{}' could not be cleared after a task; the next task may see it."
@@ -183,7 +203,7 @@ public final class PropagatedContext implements CallerContext {
         } catch (JsonProcessingException | ValueCodecException | RuntimeException e) {
             // Log only the type of the exception, because its message could contain the value.
             log.warn(
-                    "The caller's context value '{}' cannot be restored ({}); the task runs without it."
+                    "The caller's context value '{}' cannot be restored ({}); the task or callback runs without it."
                             + " Check that its ThreadLocalAccessor uses the same type on all nodes",
                     accessor.key(),
                     e.getClass().getName());

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.HaException;
@@ -133,11 +134,27 @@ public final class TaskObservations implements TaskObserver {
         return entered[0];
     }
 
+    @Override
+    public Executor inCurrentTrace(Executor threads) {
+        Observation current = registry.get().getCurrentObservation();
+        if (current == null) {
+            return threads;
+        }
+        return job -> threads.execute(() -> {
+            RunObserver scope = enter(current, outcome -> {});
+            try {
+                job.run();
+            } finally {
+                scope.returned();
+            }
+        });
+    }
+
     private RunObserver enter(Observation observation, Consumer<Outcome> onFinished) {
         return observation.isNoop() ? RunObserver.NONE : new ObservedRun(observation, onFinished);
     }
 
-    /** Keeps the scope of an observation open while the task's method runs. */
+    /** Keeps the scope of an observation open while the task's method or a callback runs. */
     private final class ObservedRun implements RunObserver {
 
         private final Consumer<Outcome> onFinished;
@@ -331,7 +348,7 @@ public final class TaskObservations implements TaskObserver {
     private void guarded(Runnable work) {
         try {
             work.run();
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             if (!failureLogged) {
                 failureLogged = true;
                 log.warn(

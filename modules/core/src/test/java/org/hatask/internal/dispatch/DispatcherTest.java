@@ -37,6 +37,7 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
+import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.TaskExecutor;
@@ -126,10 +127,14 @@ class DispatcherTest {
                 new NodeLoads(() -> self, executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
                 new RetryBudget(1, 1000, System::nanoTime),
                 PATIENCE,
-                callback -> {
-                    callbacks.incrementAndGet();
-                    callback.run();
-                },
+                new Callbacks(
+                        callback -> {
+                            callbacks.incrementAndGet();
+                            callback.run();
+                        },
+                        getClass().getClassLoader(),
+                        CallerContext.NONE,
+                        TaskObserver.NONE),
                 recorder,
                 new ValueCopier(Tasks.CODEC));
     }

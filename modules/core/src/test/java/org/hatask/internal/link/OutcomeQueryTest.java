@@ -23,10 +23,12 @@ import org.hatask.internal.balance.NodeLoads;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.FakeHealthGate;
 import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.dispatch.ValueCopier;
+import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.health.Verdict;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
@@ -74,7 +76,7 @@ class OutcomeQueryTest {
                 new NodeLoads(a::node, a.tasks.executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
                 new RetryBudget(1, 1000, System::nanoTime),
                 Duration.ofSeconds(5),
-                threads,
+                new Callbacks(threads, getClass().getClassLoader(), CallerContext.NONE, TaskObserver.NONE),
                 TaskObserver.NONE,
                 new ValueCopier(new TestTasks.Codec()));
         // Wait for an open link. On a busy machine, class loading for the first link may exceed the connect timeout.

@@ -3,6 +3,7 @@ package org.hatask.internal.durable;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 import org.hatask.HaException;
 import org.hatask.internal.definition.TaskDefinition;
@@ -11,6 +12,7 @@ import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.ResultPoller;
 import org.hatask.internal.durable.watch.DurableStatus;
+import org.hatask.internal.execute.Callbacks;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +94,11 @@ class DurableMode {
     CompletableFuture<TaskRecord> resultFuture(String taskId) {
         return CompletableFuture.failedFuture(new HaException(
                 manager.notRunningReason() + " The result of task " + taskId + " is not available on this node."));
+    }
+
+    /** Returns the executor that completes a future of the current thread. See {@link Callbacks#forCurrentCaller}. */
+    Executor resultCallbacks(@Nullable String callerContext) {
+        return Runnable::run;
     }
 
     /** Returns the running parts. Throws an {@link HaException} with the reason if there are none. */

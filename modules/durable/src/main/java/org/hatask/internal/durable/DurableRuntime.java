@@ -73,8 +73,7 @@ class DurableRuntime extends DurableMode {
     private final TaskSupervisor supervisor;
     private final ActivityRecorder activity;
 
-    /** @param callbacks completes the futures of results */
-    DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings, Executor callbacks) {
+    DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings) {
         super(manager);
         this.dependencies = dependencies;
         store = manager.store();
@@ -82,7 +81,7 @@ class DurableRuntime extends DurableMode {
         TaskRegistry registry = dependencies.registry().get();
         ClusterState cluster = dependencies.cluster();
         jobs = new BackgroundJobs(settings, storeMonitor);
-        results = new ResultPoller(store, callbacks, System::nanoTime);
+        results = new ResultPoller(store, System::nanoTime);
         limits = new ClusterLimits(store, registry, cluster::view, () -> jobs.runSoon(Job.CLAIM_DUE_TASKS));
         SchedulingNode node = new SchedulingNode(
                 cluster,
@@ -265,6 +264,11 @@ class DurableRuntime extends DurableMode {
     @Override
     CompletableFuture<TaskRecord> resultFuture(String taskId) {
         return awaitedResults.register(taskId);
+    }
+
+    @Override
+    Executor resultCallbacks(@Nullable String callerContext) {
+        return dependencies.callbacks().forCurrentCaller(callerContext);
     }
 
     @Override

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -53,6 +54,7 @@ import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.durable.transaction.TransactionResult;
 import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.durable.worker.AttemptJournal;
+import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.intercept.CallCapture;
 import org.hatask.internal.intercept.DurableCalls;
 import org.hatask.internal.intercept.SubmissionCheck;
@@ -108,11 +110,17 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         String id = manager.nextId();
         TransactionResult<@Nullable Object> result = new TransactionResult<>(id);
         TransactionResult.rejectWaitsInTransaction(id);
-        submit(
-                List.of(submission),
-                () -> id,
-                stored -> completeWhenFinished(id, Function.identity(), result),
-                error -> result.completeExceptionally(FutureFailures.wrap(error)));
+        CompletableFuture<Void> stored = new CompletableFuture<>();
+        TaskRecord record = submit(
+                        List.of(submission),
+                        () -> id,
+                        records -> stored.complete(null),
+                        error -> result.completeExceptionally(FutureFailures.wrap(error)))
+                .get(0);
+        // The task may be stored only after a commit, when the thread can have another context.
+        Executor callbacks = manager.mode()
+                .resultCallbacks(StoredContext.parse(record.context()).values());
+        stored.thenRun(() -> completeWhenFinished(id, Function.identity(), result, callbacks));
         return result;
     }
 
@@ -554,21 +562,26 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             return resultOfUnreleasedChild(taskId);
         }
         CompletableFuture<@Nullable T> result = new TransactionResult<>(taskId);
-        completeWhenFinished(taskId, type::cast, result);
+        completeWhenFinished(taskId, type::cast, result, manager.mode().resultCallbacks(null));
         return result;
     }
 
     /** Completes the future with the result or the failure of the task. Polling for the task stops if the caller cancels the future. */
     private <T> void completeWhenFinished(
-            String taskId, Function<@Nullable Object, @Nullable T> cast, CompletableFuture<@Nullable T> result) {
+            String taskId,
+            Function<@Nullable Object, @Nullable T> cast,
+            CompletableFuture<@Nullable T> result,
+            Executor callbacks) {
         CompletableFuture<TaskRecord> finished = manager.mode().resultFuture(taskId);
-        finished.whenComplete((record, error) -> {
-            if (record == null) {
-                result.completeExceptionally(FutureFailures.wrap(error));
-            } else {
-                complete(result, record, cast);
-            }
-        });
+        finished.whenCompleteAsync(
+                (record, error) -> {
+                    if (record == null) {
+                        result.completeExceptionally(FutureFailures.wrap(error));
+                    } else {
+                        complete(result, record, cast);
+                    }
+                },
+                callbacks);
         result.whenComplete((value, error) -> finished.cancel(false));
     }
 

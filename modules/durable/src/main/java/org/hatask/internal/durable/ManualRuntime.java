@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.TaskState;
@@ -53,7 +54,7 @@ public final class ManualRuntime {
     private final class TestMode extends DurableRuntime {
 
         TestMode(WorkerSettings settings) {
-            super(ManualRuntime.this.manager, ManualRuntime.this.dependencies, settings, Runnable::run);
+            super(ManualRuntime.this.manager, ManualRuntime.this.dependencies, settings);
             jobs.stopAllExcept(Set.of());
         }
 
@@ -69,6 +70,11 @@ public final class ManualRuntime {
             results.onSignal(taskId);
             results.readSignalled();
             return awaited.register(taskId, result);
+        }
+
+        @Override
+        Executor resultCallbacks(@Nullable String callerContext) {
+            return Runnable::run;
         }
 
         @Override

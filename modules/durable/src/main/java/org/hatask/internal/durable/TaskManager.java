@@ -96,7 +96,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         }
         return test != null
                 ? test.createMode(workerSettings.get())
-                : new DurableRuntime(this, dependencies, workerSettings.get(), dependencies.callbacks());
+                : new DurableRuntime(this, dependencies, workerSettings.get());
     }
 
     DurableMode mode() {

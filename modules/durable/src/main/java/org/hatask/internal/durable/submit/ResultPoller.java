@@ -11,9 +11,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -43,31 +40,27 @@ public final class ResultPoller {
     private static final int LOAD_CHUNK_SIZE = 16;
 
     private final TaskStore store;
-    private final Executor callbacks;
     private final LongSupplier nanoTime;
     private final Map<String, List<ResultWait>> waitsByTaskId = new ConcurrentHashMap<>();
     private final Set<String> signalledIds = ConcurrentHashMap.newKeySet();
     private long nextSlowPollNanos;
     private volatile boolean closed;
 
-    /** @param notified whether the completion was passed to the callback executor, which may run the completion much later */
-    private record ResultWait(CompletableFuture<TaskRecord> future, long sinceNanos, AtomicBoolean notified) {}
+    private record ResultWait(CompletableFuture<TaskRecord> future, long sinceNanos) {}
 
-    /** @param callbacks completes the futures, because the application may attach blocking callbacks to them */
-    public ResultPoller(TaskStore store, Executor callbacks, LongSupplier nanoTime) {
+    public ResultPoller(TaskStore store, LongSupplier nanoTime) {
         this.store = store;
-        this.callbacks = callbacks;
         this.nanoTime = nanoTime;
         this.nextSlowPollNanos = nanoTime.getAsLong();
     }
 
     /**
      * Returns a future that completes when the task reaches a final state or is PARKED, which only an operator can end. The future
-     * fails if the store has no such task.
+     * fails if the store has no such task. It completes on a thread of the engine, so its dependent stages must not block.
      */
     public CompletableFuture<TaskRecord> register(String taskId) {
         CompletableFuture<TaskRecord> future = new CompletableFuture<>();
-        ResultWait wait = new ResultWait(future, nanoTime.getAsLong(), new AtomicBoolean());
+        ResultWait wait = new ResultWait(future, nanoTime.getAsLong());
         waitsByTaskId.compute(taskId, (id, known) -> {
             List<ResultWait> taskWaits = known == null ? new CopyOnWriteArrayList<>() : known;
             taskWaits.add(wait);
@@ -101,7 +94,7 @@ public final class ResultPoller {
 
     private void completeIfFinished(TaskRecord record, List<ResultWait> waits) {
         if (hasFinished(record)) {
-            waits.forEach(wait -> notifyWaiters(wait, future -> future.complete(record)));
+            waits.forEach(wait -> wait.future().complete(record));
         }
     }
 
@@ -116,18 +109,6 @@ public final class ResultPoller {
 
     public static boolean hasFinished(TaskRecord record) {
         return record.state().isFinished() || record.state() == TaskState.PARKED;
-    }
-
-    private void notifyWaiters(ResultWait wait, Consumer<CompletableFuture<TaskRecord>> completion) {
-        if (wait.notified().compareAndSet(false, true)) {
-            boolean submitted = false;
-            try {
-                callbacks.execute(() -> completion.accept(wait.future()));
-                submitted = true;
-            } finally {
-                wait.notified().set(submitted);
-            }
-        }
     }
 
     /** Records that the task may have finished. Returns whether {@link #readSignalled} should follow. */
@@ -157,8 +138,7 @@ public final class ResultPoller {
             nextSlowPollNanos = now + SLOW_POLL_INTERVAL.toNanos();
         }
         List<String> ids = waitsByTaskId.entrySet().stream()
-                .filter(entry -> entry.getValue().stream()
-                        .anyMatch(wait -> !wait.notified().get() && (includesOldWaits || isRecent(wait, now))))
+                .filter(entry -> entry.getValue().stream().anyMatch(wait -> includesOldWaits || isRecent(wait, now)))
                 .map(Map.Entry::getKey)
                 .toList();
         Chunks.of(ids, SUMMARY_CHUNK_SIZE).forEach(chunk -> poll(chunk, now));
@@ -196,12 +176,11 @@ public final class ResultPoller {
         }
     }
 
-    private void fail(ResultWait wait, String id) {
-        notifyWaiters(
-                wait,
-                future -> future.completeExceptionally(new HaException("Durable task " + id
+    private static void fail(ResultWait wait, String id) {
+        wait.future()
+                .completeExceptionally(new HaException("Durable task " + id
                         + " was not found. The id is unknown, the task was deleted after its retention, or its record cannot be"
-                        + " read. The log lists unreadable records.")));
+                        + " read. The log lists unreadable records."));
     }
 
     /** Fails all current and future waits. The tasks themselves are not affected. */
@@ -209,7 +188,7 @@ public final class ResultPoller {
         closed = true;
         List<ResultWait> remaining = new ArrayList<>();
         waitsByTaskId.values().forEach(remaining::addAll);
-        remaining.forEach(wait -> notifyWaiters(wait, future -> future.completeExceptionally(stoppedException())));
+        remaining.forEach(wait -> wait.future().completeExceptionally(stoppedException()));
     }
 
     private static HaException stoppedException() {

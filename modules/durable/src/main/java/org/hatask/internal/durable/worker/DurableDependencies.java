@@ -1,7 +1,6 @@
 package org.hatask.internal.durable.worker;
 
 import java.util.Map;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -18,6 +17,7 @@ import org.hatask.internal.definition.EligibleNodes;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.dispatch.TaskStatistics;
+import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.link.LinkTransport;
@@ -45,7 +45,7 @@ public record DurableDependencies(
         Supplier<TaskRegistry> registry,
         Supplier<Map<String, TaskStatistics.Totals>> directCalls,
         Predicate<TaskDefinition> isScheduleEnabled,
-        Executor callbacks,
+        Callbacks callbacks,
         Consumer<HaEvent> events,
         boolean standalone,
         String storeAdvice) {

@@ -45,7 +45,7 @@ public final class EngineInternals {
         private final ResultPoller poller;
 
         public Results(TaskStore store) {
-            poller = new ResultPoller(store, Runnable::run, nanos::get);
+            poller = new ResultPoller(store, nanos::get);
         }
 
         /** Starts to wait for a task, and polls the store once after the given time. */

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,9 +23,8 @@ class ResultPollerTest {
     private final H2Stores stores = new H2Stores();
 
     private final TaskStore store = stores.open();
-    private final List<Runnable> callbacks = new ArrayList<>();
     private final AtomicLong nanos = new AtomicLong();
-    private final ResultPoller watch = new ResultPoller(store, callbacks::add, nanos::get);
+    private final ResultPoller watch = new ResultPoller(store, nanos::get);
 
     private TaskRecord submit(String id) {
         return store.submit(List.of(
@@ -35,19 +33,14 @@ class ResultPollerTest {
     }
 
     @Test
-    void aResultIsPassedToSlowCallbacksOnlyOnce() {
+    void aPollCompletesAllWaitsOfAFinishedTask() {
         TaskRecord task = submit("t");
         CompletableFuture<TaskRecord> first = watch.register("t");
         CompletableFuture<TaskRecord> second = watch.register("t");
         TestWrites.write(store, Transitions.cancel(task, store.now()));
 
-        for (int i = 0; i < 10; i++) {
-            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
-            watch.poll();
-        }
-        assertThat(callbacks).hasSize(2);
+        watch.poll();
 
-        callbacks.forEach(Runnable::run);
         assertThat(first).isCompletedWithValueMatching(end -> end.id().equals("t"));
         assertThat(second).isCompleted();
     }
@@ -68,7 +61,6 @@ class ResultPollerTest {
         watch.notifyWaiters(failed);
         watch.readSignalled();
 
-        callbacks.forEach(Runnable::run);
         assertThat(afterRetry).isNotDone();
     }
 
@@ -82,7 +74,7 @@ class ResultPollerTest {
                     read.complete(null);
                     return answer;
                 });
-        ResultPoller poller = new ResultPoller(observed, Runnable::run, nanos::get);
+        ResultPoller poller = new ResultPoller(observed, nanos::get);
         CompletableFuture<TaskRecord> beforeRetry = poller.register("t");
         CompletableFuture<TaskRecord> afterRetry = read.thenCompose(ignored -> {
             TestWrites.write(store, Transitions.retry(failed, store.now()));
@@ -97,31 +89,26 @@ class ResultPollerTest {
     }
 
     @Test
-    void aWaitForAnUnknownTaskFailsOnceAfterATimeout() {
+    void aWaitForAnUnknownTaskFailsAfterATimeout() {
         CompletableFuture<TaskRecord> end = watch.register("nobody");
         watch.poll();
-        assertThat(callbacks).isEmpty();
+        assertThat(end).isNotDone();
 
         for (int i = 0; i < 10; i++) {
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
             watch.poll();
         }
-        assertThat(callbacks).hasSize(1);
 
-        callbacks.get(0).run();
         assertThat(end).isCompletedExceptionally();
     }
 
-    /** Includes futures whose completion is still queued in the callback executor. */
     @Test
-    void closingFailsThePendingWaitsOnTheCallbackThreads() {
+    void closingFailsThePendingAndLaterWaits() {
         submit("t");
         CompletableFuture<TaskRecord> end = watch.register("t");
 
         watch.close();
 
-        assertThat(end).isNotDone();
-        callbacks.forEach(Runnable::run);
         assertThat(end).isCompletedExceptionally();
         assertThat(watch.register("t"))
                 .failsWithin(Duration.ofSeconds(1))
