@@ -39,6 +39,7 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.Nesting;
+import org.hatask.internal.execute.OpenCalls;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.execute.pool.WaitLimit;
@@ -303,8 +304,8 @@ public final class Dispatcher implements AutoCloseable {
         while (true) {
             Action action = execution.next();
             if (action instanceof Action.NodeRequest request) {
-                execution.onOutcome(
-                        request.node(), normalize(request, await(request.attempt(), start(request, arguments))));
+                CompletableFuture<Outcome> pending = start(request, arguments, new CompletableFuture<>());
+                execution.onOutcome(request.node(), normalize(request, await(request.attempt(), pending)));
             } else if (action instanceof Action.Wait wait) {
                 await(task, wait);
             } else if (action instanceof Action.Return finished) {
@@ -403,7 +404,10 @@ public final class Dispatcher implements AutoCloseable {
         return wakeUp;
     }
 
-    /** Starts a call of a method that returns a future, without blocking. Cancelling the future stops the attempt. */
+    /**
+     * Starts a call of a method that returns a future, without blocking. Cancelling the future stops the attempt. Completing the future
+     * only withdraws an attempt that still waits for a slot. A running attempt keeps its slot, and its timeout still counts against its node.
+     */
     public CompletableFuture<@Nullable Object> callAsync(TaskDefinition task, @Nullable Object[] arguments) {
         AsyncCall call;
         try {
@@ -417,6 +421,7 @@ public final class Dispatcher implements AutoCloseable {
         }
         Runnable finished = register();
         call.whenDone(finished);
+        OpenCalls.cancelOnStop(call.result, call::cancelForStoppedCaller);
         call.advance();
         return call.result;
     }
@@ -439,15 +444,17 @@ public final class Dispatcher implements AutoCloseable {
         /** The pending attempt or query, which is cancelled together with the call. */
         private volatile @Nullable CompletableFuture<Outcome> pendingOutcome;
 
-        /** The latest wait, which a cancellation ends. */
-        private volatile @Nullable CompletableFuture<?> pendingWait;
+        /** Ends the latest wait, or withdraws the latest attempt, when it is completed. */
+        private volatile @Nullable CompletableFuture<?> withdrawal;
+
+        private volatile boolean callerStopped;
 
         AsyncCall(TaskCallState state, ValueCopier.ArgumentSnapshot arguments, Execution execution, String context) {
             this.state = state;
             this.arguments = arguments;
             this.execution = execution;
             this.continuation = callbacks.forCurrentCaller(context);
-            whenDone(this::cancelIfCancelled);
+            whenDone(this::withdrawIfUnwanted);
         }
 
         /** Avoids {@code whenComplete}, which creates a further exception for each cancelled call of a fan-out. */
@@ -458,15 +465,25 @@ public final class Dispatcher implements AutoCloseable {
             });
         }
 
-        /** Must also follow each change of the pending futures, because the call may have been cancelled before that change. */
-        private void cancelIfCancelled() {
+        /** Leaves the result to the next action, so that the callbacks get their context, and do not delay the other cancellations. */
+        void cancelForStoppedCaller() {
+            callerStopped = true;
+            withdrawIfUnwanted();
+        }
+
+        private boolean isUnwanted() {
+            return callerStopped || result.isDone();
+        }
+
+        /** Must also follow each change of the pending futures, because the caller may have given up before that change. */
+        private void withdrawIfUnwanted() {
             CompletableFuture<Outcome> outcome = pendingOutcome;
-            if (outcome != null && result.isCancelled()) {
+            if (outcome != null && (callerStopped || result.isCancelled())) {
                 outcome.cancel(true);
             }
-            CompletableFuture<?> wait = pendingWait;
-            if (wait != null && result.isDone()) {
-                wait.complete(null);
+            CompletableFuture<?> latest = withdrawal;
+            if (latest != null && isUnwanted()) {
+                latest.complete(null);
             }
         }
 
@@ -484,17 +501,20 @@ public final class Dispatcher implements AutoCloseable {
 
         /** Runs one action, and returns whether the next action can follow immediately. */
         private boolean runAction() {
-            if (result.isDone()) {
+            if (isUnwanted()) {
                 execution.abandon();
+                result.cancel(true);
                 return false;
             }
             Action action = execution.next();
             if (action instanceof Action.NodeRequest request) {
-                return awaitOutcome(request, start(request, arguments));
+                CompletableFuture<Void> recall = new CompletableFuture<>();
+                withdrawal = recall;
+                return awaitOutcome(request, start(request, arguments, recall));
             } else if (action instanceof Action.Wait wait) {
                 CompletableFuture<?> wakeUp = wakeUp(state, wait);
-                pendingWait = wakeUp;
-                cancelIfCancelled();
+                withdrawal = wakeUp;
+                withdrawIfUnwanted();
                 wakeUp.whenCompleteAsync((done, error) -> advance(), continuation);
             } else if (action instanceof Action.Return finished) {
                 record(state, false, execution);
@@ -517,7 +537,7 @@ public final class Dispatcher implements AutoCloseable {
                 return true;
             }
             pendingOutcome = pending;
-            cancelIfCancelled();
+            withdrawIfUnwanted();
             Attempt attempt = request.attempt();
             Timeouts.completeAfter(pending.copy(), timeoutOutcome(attempt), attempt.deadlineNanos() - System.nanoTime())
                     .whenCompleteAsync((outcome, error) -> onOutcome(request, pending, outcome, error), continuation);
@@ -530,13 +550,13 @@ public final class Dispatcher implements AutoCloseable {
                 @Nullable Outcome outcome,
                 @Nullable Throwable error) {
             pending.cancel(true);
-            if (outcome == null) {
-                execution.abandon();
-                result.completeExceptionally(FutureFailures.wrap(Objects.requireNonNull(error)));
-                return;
-            }
             try {
-                execution.onOutcome(request.node(), normalize(request, outcome));
+                if (outcome != null) {
+                    execution.onOutcome(request.node(), normalize(request, outcome));
+                } else if (!isUnwanted()) {
+                    execution.abandon();
+                    result.completeExceptionally(FutureFailures.wrap(Objects.requireNonNull(error)));
+                }
             } catch (RuntimeException | Error e) {
                 result.completeExceptionally(FutureFailures.wrap(e));
             }
@@ -577,14 +597,19 @@ public final class Dispatcher implements AutoCloseable {
                 callerRemaining);
     }
 
-    private CompletableFuture<Outcome> start(Action.NodeRequest request, ValueCopier.ArgumentSnapshot arguments) {
+    /** @param recall asks for the attempt back when it completes. The node then refuses the attempt if that still waits for a slot */
+    private CompletableFuture<Outcome> start(
+            Action.NodeRequest request, ValueCopier.ArgumentSnapshot arguments, CompletableFuture<Void> recall) {
         Attempt attempt = request.attempt();
         if (request instanceof Action.QueryOutcome query) {
             return transport.queryOutcome(query.node(), attempt, query.callId());
         }
-        return isSelf(request.node())
-                ? executor.submitLocal(attempt, arguments)
-                : loads.track(request.node(), transport.send(request.node(), attempt, arguments.serialized()));
+        if (!isSelf(request.node())) {
+            return loads.track(request.node(), transport.send(request.node(), attempt, arguments.serialized(), recall));
+        }
+        CompletableFuture<Outcome> outcome = executor.submitLocal(attempt, arguments);
+        recall.thenRun(() -> executor.attempts().handBack(attempt.taskId(), attempt.number()));
+        return outcome;
     }
 
     private boolean isSelf(Node node) {

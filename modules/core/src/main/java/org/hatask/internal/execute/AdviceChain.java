@@ -156,6 +156,7 @@ public final class AdviceChain {
         Object start() throws Throwable {
             Object result = proceed();
             if (result instanceof CompletableFuture<?> future) {
+                OpenCalls.cancelOnStop(future, () -> future.cancel(true));
                 future.whenComplete((value, error) -> {
                     if (future.isCancelled()) {
                         cancelled.complete(null);

@@ -39,6 +39,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private final LongSupplier nanoTime;
     private final @Nullable Journal journal;
     private final StopState stopState;
+    private final OpenCalls openCalls = new OpenCalls(this);
     private final long acceptedNanos;
     private volatile long startedNanos;
 
@@ -265,6 +266,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return stopState;
     }
 
+    OpenCalls openCalls() {
+        return openCalls;
+    }
+
     /** Sets the action that may {@linkplain StopState#stopEarly stop} the attempt before a new step. */
     void onBetweenSteps(Runnable action) {
         betweenSteps = action;
@@ -394,7 +399,9 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         TaskStep<T> unlessStopped = () -> {
             checkMaster();
             requireNotStopped(name);
+            long firstCall = openCalls.nextNumber();
             T result = step.call();
+            openCalls.keepFrom(firstCall);
             // A step that returns after an interrupt may have left its work unfinished.
             requireNotStopped(name);
             finishedNewStep = true;

@@ -175,6 +175,10 @@ final class Link {
 
     /** Sends a call without blocking. The call's outcome completes when the response arrives, sending fails or the link closes. */
     void call(PendingCall call) {
+        if (call.recall().isDone()) {
+            call.completeNotSent("the caller gave up while the link was being opened");
+            return;
+        }
         long id = call.id();
         String task = call.attempt().task().name();
         byte[] frame;
@@ -207,16 +211,23 @@ final class Link {
         // callback, the caller has therefore cancelled it or timed out, and the peer must be notified.
         call.outcome().whenComplete((outcome, error) -> {
             if (pendingCalls.remove(id) != null) {
-                byte[] cancel = FrameCodec.encode(new Frame.Cancel(id));
-                if (isLarge) {
-                    // A large call is sent in fragments, which small frames overtake. The cancellation must not arrive
-                    // before the call.
-                    outbox.offerBehindLarge(cancel);
-                } else {
-                    send(cancel);
-                }
+                sendBehindCall(new Frame.Cancel(id), isLarge);
             }
         });
+        call.recall().thenRun(() -> {
+            if (pendingCalls.containsKey(id)) {
+                sendBehindCall(new Frame.Recall(id), isLarge);
+            }
+        });
+    }
+
+    /** A large call is sent in fragments, which small frames overtake. A frame about that call must not arrive before the call. */
+    private void sendBehindCall(Frame frame, boolean isLargeCall) {
+        if (isLargeCall) {
+            outbox.offerBehindLarge(FrameCodec.encode(frame));
+        } else {
+            send(frame);
+        }
     }
 
     private void pingIfQuiet() {

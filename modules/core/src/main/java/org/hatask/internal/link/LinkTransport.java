@@ -144,9 +144,11 @@ public final class LinkTransport implements AutoCloseable {
      * attempt, and does not wait.
      *
      * @param arguments the result of {@link org.hatask.internal.attempt.TaskCodec#writeArguments}
+     * @param recall makes the node refuse the attempt if that still waits for a slot when this future completes
      */
-    public CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments) {
-        return route(target, PendingCall.of(callIds.incrementAndGet(), attempt, arguments));
+    public CompletableFuture<Outcome> send(
+            Node target, Attempt attempt, byte[] arguments, CompletableFuture<Void> recall) {
+        return route(target, PendingCall.of(callIds.incrementAndGet(), attempt, arguments, recall));
     }
 
     /**

@@ -40,25 +40,27 @@ final class PendingCall {
     /** Null for an outcome query. */
     private final byte @Nullable [] arguments;
 
+    private final CompletableFuture<Void> recall;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
     /** Whether the call may have reached the socket. Accessed under the lock of the {@link Outbox}, or after the outbox is closed. */
     private boolean written;
 
-    private PendingCall(long id, Attempt attempt, byte @Nullable [] arguments) {
+    private PendingCall(long id, Attempt attempt, byte @Nullable [] arguments, CompletableFuture<Void> recall) {
         this.id = id;
         this.attempt = attempt;
         this.arguments = arguments;
+        this.recall = recall;
     }
 
     /** Creates a call. The id must be unique within this process. */
-    static PendingCall of(long id, Attempt attempt, byte[] arguments) {
-        return new PendingCall(id, attempt, arguments);
+    static PendingCall of(long id, Attempt attempt, byte[] arguments, CompletableFuture<Void> recall) {
+        return new PendingCall(id, attempt, arguments, recall);
     }
 
     /** Creates a query for the outcome of the call that was sent with this id. */
     static PendingCall outcomeQuery(long id, Attempt attempt) {
-        return new PendingCall(id, attempt, null);
+        return new PendingCall(id, attempt, null, new CompletableFuture<>());
     }
 
     long id() {
@@ -75,6 +77,11 @@ final class PendingCall {
 
     CompletableFuture<Outcome> outcome() {
         return outcome;
+    }
+
+    /** Returns the future that completes when the caller wants the call back. */
+    CompletableFuture<Void> recall() {
+        return recall;
     }
 
     /** Returns the frame to send, with trace headers if {@code traced} is set. */

@@ -109,7 +109,7 @@ class DispatcherTest {
                 MasterAdmission.MasterBeans.NONE,
                 TaskExecutor.RunListener.NONE);
         LinkTransport transport = mock(LinkTransport.class, withSettings().stubOnly());
-        when(transport.send(any(), any(), any())).thenAnswer(call -> {
+        when(transport.send(any(), any(), any(), any())).thenAnswer(call -> {
             sentIds.add(call.<Attempt>getArgument(1).taskId());
             return answer;
         });

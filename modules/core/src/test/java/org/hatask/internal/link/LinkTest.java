@@ -135,10 +135,10 @@ class LinkTest {
         Attempt traced = TestTasks.attempt("t").observedBy(Trace.of(HEADERS), null);
         int largest = TestNode.settings(Duration.ofSeconds(1), 1).maxMessageSize() - 100;
 
-        link().call(PendingCall.of(9, traced, new byte[1]));
+        link().call(PendingCall.of(9, traced, new byte[1], new CompletableFuture<>()));
         assertThat(((Frame.Call) open(sent.get(0)).get(0)).headers()).isEqualTo(HEADERS);
 
-        PendingCall large = PendingCall.of(10, traced, new byte[largest]);
+        PendingCall large = PendingCall.of(10, traced, new byte[largest], new CompletableFuture<>());
         link().call(large);
         assertThat(large.outcome()).isNotDone();
     }
@@ -149,9 +149,12 @@ class LinkTest {
         underWay = taken;
         Link caller = link();
         PendingCall large = PendingCall.of(
-                1, TestTasks.attempt("large"), "x".repeat(1 << 20).getBytes(StandardCharsets.US_ASCII));
-        PendingCall small = PendingCall.of(2, TestTasks.attempt("small"), new byte[] {'y'});
-        PendingCall last = PendingCall.of(3, TestTasks.attempt("last"), new byte[] {'z'});
+                1,
+                TestTasks.attempt("large"),
+                "x".repeat(1 << 20).getBytes(StandardCharsets.US_ASCII),
+                new CompletableFuture<>());
+        PendingCall small = PendingCall.of(2, TestTasks.attempt("small"), new byte[] {'y'}, new CompletableFuture<>());
+        PendingCall last = PendingCall.of(3, TestTasks.attempt("last"), new byte[] {'z'}, new CompletableFuture<>());
         List.of(large, small, last).forEach(caller::call);
         // A partly sent frame is finished before the CANCEL is sent.
         large.outcome().cancel(false);
@@ -170,7 +173,7 @@ class LinkTest {
 
     private void callAfter(Duration time, Link link) {
         now += time.toNanos();
-        link.call(PendingCall.of(sent.size(), TestTasks.attempt("t"), new byte[1]));
+        link.call(PendingCall.of(sent.size(), TestTasks.attempt("t"), new byte[1], new CompletableFuture<>()));
     }
 
     private static void receive(Link link, Frame frame) {
@@ -255,7 +258,7 @@ class LinkTest {
     @Test
     void aCallOnALinkThatHasJustClosedCountsAsNotSent() {
         Link link = link();
-        PendingCall call = PendingCall.of(1, TestTasks.attempt("t"), new byte[1]);
+        PendingCall call = PendingCall.of(1, TestTasks.attempt("t"), new byte[1], new CompletableFuture<>());
         link.close("broke");
 
         link.call(call);
@@ -304,7 +307,7 @@ class LinkTest {
     void theQueuedCallsOfThisNodeLeaveRoomForTheCallsOfThePeer() {
         underWay = new ArrayDeque<>();
         Link link = link();
-        link.call(PendingCall.of(1, TestTasks.attempt("t"), new byte[15 << 20]));
+        link.call(PendingCall.of(1, TestTasks.attempt("t"), new byte[15 << 20], new CompletableFuture<>()));
 
         link.onMessage(parts(call(1, 6 << 20)));
 
@@ -398,7 +401,7 @@ class LinkTest {
     void anAwaitedResponseIsAcceptedAlthoughTheMemoryBudgetIsExhausted() {
         Reservation forced = backlog.account(PEER).forceReserve(100 * MEBIBYTE);
         Link link = link();
-        PendingCall call = PendingCall.of(1, TestTasks.attempt("t"), new byte[1]);
+        PendingCall call = PendingCall.of(1, TestTasks.attempt("t"), new byte[1], new CompletableFuture<>());
         link.call(call);
 
         link.onMessage(parts(new Frame.Result(2, new byte[(int) MEBIBYTE])));

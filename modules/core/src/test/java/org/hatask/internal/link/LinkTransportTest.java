@@ -178,19 +178,22 @@ class LinkTransportTest {
         assertThat(TestTasks.get(a.transport.send(
                         b.node(),
                         TestTasks.attempt(TestTasks.task("other", "x"), "t", Duration.ofSeconds(5)),
-                        TestTasks.bytes("x"))))
+                        TestTasks.bytes("x"),
+                        new CompletableFuture<>())))
                 .isInstanceOfSatisfying(
                         Outcome.Refused.class, r -> assertThat(r.refusal()).isEqualTo(Refusal.UNKNOWN_TASK));
         assertThat(TestTasks.get(a.transport.send(
                         b.node(),
                         TestTasks.attempt(TestTasks.task("echo", "int(int)"), "t", Duration.ofSeconds(5)),
-                        TestTasks.bytes("x"))))
+                        TestTasks.bytes("x"),
+                        new CompletableFuture<>())))
                 .isInstanceOfSatisfying(
                         Outcome.Refused.class, r -> assertThat(r.refusal()).isEqualTo(Refusal.UNKNOWN_TASK));
         assertThat(TestTasks.get(a.transport.send(
                         b.node(),
                         TestTasks.attempt(TestTasks.ECHO, "t", Duration.ofSeconds(-5)),
-                        TestTasks.bytes("x"))))
+                        TestTasks.bytes("x"),
+                        new CompletableFuture<>())))
                 .isInstanceOfSatisfying(
                         Outcome.Refused.class, r -> assertThat(r.refusal()).isEqualTo(Refusal.TOO_LATE));
         assertThat(b.tasks.executed).isEmpty();
@@ -249,7 +252,8 @@ class LinkTransportTest {
         TestNode a = start("a");
         TestNode b = start("b");
         b.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
-        CompletableFuture<Outcome> call = a.transport.send(b.node(), TestTasks.attempt("task-1"), TestTasks.bytes("x"));
+        CompletableFuture<Outcome> call = a.transport.send(
+                b.node(), TestTasks.attempt("task-1"), TestTasks.bytes("x"), new CompletableFuture<>());
         await().until(() -> b.tasks.executed.size() == 1);
 
         call.cancel(true);

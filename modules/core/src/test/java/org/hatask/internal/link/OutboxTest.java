@@ -6,6 +6,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.hatask.internal.link.LinkMemoryBudget.Reservation;
@@ -213,7 +214,7 @@ class OutboxTest {
     }
 
     private static PendingCall call() {
-        return PendingCall.of(1, TestTasks.attempt("t"), new byte[0]);
+        return PendingCall.of(1, TestTasks.attempt("t"), new byte[0], new CompletableFuture<>());
     }
 
     private static byte[] cancel(long id) {

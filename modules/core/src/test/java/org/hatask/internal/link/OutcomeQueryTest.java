@@ -83,7 +83,8 @@ class OutcomeQueryTest {
         await().until(() -> TestTasks.get(a.transport.send(
                         behindProxy,
                         TestTasks.attempt(TestTasks.task("none", "()"), "t", Duration.ofSeconds(9)),
-                        TestTasks.bytes("x")))
+                        TestTasks.bytes("x"),
+                        new CompletableFuture<>()))
                 instanceof Outcome.Refused);
     }
 

@@ -156,7 +156,11 @@ public final class TestNode implements AutoCloseable {
     }
 
     CompletableFuture<Outcome> call(Node target, String argument) {
-        return transport.send(target, TestTasks.attempt(UUID.randomUUID().toString()), TestTasks.bytes(argument));
+        return transport.send(
+                target,
+                TestTasks.attempt(UUID.randomUUID().toString()),
+                TestTasks.bytes(argument),
+                new CompletableFuture<>());
     }
 
     /** Repeats a call until a link is open. For nodes whose connect timeout is shorter than a first dial may take. */
