@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param partition the partition whose master executes the attempt; {@link Partition#CLUSTER} if the task has no group
  * @param epoch the epoch (the number of the mastership) under which a {@code MASTER} task runs; 0 for other tasks
  * @param timeout the task's timeout for this kind of attempt, which differs between direct calls and runs
- * @param deadlineNanos the deadline, on this process's {@link System#nanoTime()}. A nested call may have less time than its timeout
+ * @param deadlineNanos the deadline, on this process's {@link System#nanoTime()}
+ * @param inheritsDeadline whether the deadline is that of the calling task, which has less time left than the timeout
  * @param callerNode the id of the calling node
  * @param callerContext the result of {@code CallerContext.capture} on the caller's thread; may be empty
  * @param trace the trace to which the attempt belongs
@@ -31,6 +32,7 @@ public record Attempt(
         long epoch,
         Duration timeout,
         long deadlineNanos,
+        boolean inheritsDeadline,
         String callerNode,
         String callerContext,
         Trace trace,
@@ -48,6 +50,7 @@ public record Attempt(
                 epoch,
                 task.direct().timeout(),
                 deadlineNanos,
+                /* inheritsDeadline= */ false,
                 callerNode,
                 "",
                 Trace.NONE,
@@ -77,6 +80,7 @@ public record Attempt(
                 epoch,
                 timeout,
                 deadline,
+                /* inheritsDeadline= */ false,
                 callerNode,
                 callerContext,
                 trace,
@@ -85,9 +89,9 @@ public record Attempt(
                 null);
     }
 
-    /** Returns the timeout for messages, such as {@code 1m30s}. */
-    public String timeoutText() {
-        return Durations.format(timeout);
+    /** Describes the deadline for messages, as in {@code its timeout of 1m30s}. */
+    public String deadlineText() {
+        return inheritsDeadline ? "the deadline of the calling task" : "its timeout of " + Durations.format(timeout);
     }
 
     /** Returns this attempt as it is sent: as part of the given trace, and with the listener for its slot. */
@@ -100,6 +104,7 @@ public record Attempt(
                 epoch,
                 timeout,
                 deadlineNanos,
+                inheritsDeadline,
                 callerNode,
                 callerContext,
                 newTrace,

@@ -52,7 +52,7 @@ record Call(
         return view.partition(task.placement().group(), key);
     }
 
-    Attempt attempt(ClusterView view, int number, long deadline) {
+    Attempt attempt(ClusterView view, int number, NodeSearch.Window window) {
         Partition partition = partition(view);
         long epoch = task.placement().role() == Role.MASTER ? view.epoch(partition) : 0;
         return new Attempt(
@@ -62,7 +62,8 @@ record Call(
                 partition,
                 epoch,
                 task.direct().timeout(),
-                deadline,
+                window.deadline(),
+                window.deadline() == deadline(window.calledAt()),
                 view.self().id(),
                 callerContext,
                 Trace.NONE,

@@ -46,6 +46,7 @@ import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.supervision.Timeouts;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -349,7 +350,10 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private static Outcome.Unknown timeoutOutcome(Attempt attempt) {
-        return new Outcome.Unknown("no response within " + attempt.timeoutText(), true);
+        String limit = attempt.inheritsDeadline()
+                ? "before " + attempt.deadlineText()
+                : "within " + Durations.format(attempt.timeout());
+        return new Outcome.Unknown("no response " + limit, true);
     }
 
     private void await(TaskDefinition task, Action.Wait wait) {

@@ -109,7 +109,7 @@ final class NodeSearch {
         List<Node> availableNodes = selector.remainingInRound(capableNodes, window.deadline(), now);
         if (!availableNodes.isEmpty()) {
             boolean needsPlace = hasSlots(capableNodes);
-            Attempt attempt = call.attempt(view, number, window.deadline());
+            Attempt attempt = call.attempt(view, number, window);
             Action action = inTime || (needsPlace && ticket.hasWaited())
                     ? offer(selector.preferred(availableNodes, now), capableNodes, needsPlace, attempt, reporter, now)
                     : null;

@@ -90,7 +90,7 @@ final class RetryRules {
 
     /** @param leftNanos the time until the deadline of the whole call */
     Decision onUnknown(Node node, Outcome.Unknown unknown, long leftNanos) {
-        HaException error = unknownError(node, unknown);
+        HaException error = unknownError(node, unknown, /* callerTimedOut= */ leftNanos <= 0);
         reruns += isRerun(unknown) ? 1 : 0;
         history.addFailure(node, CallResult.UNKNOWN);
         if (!mayRepeat(unknown, error)) {
@@ -146,7 +146,9 @@ final class RetryRules {
 
     /** Returns whether the settings would allow another attempt, if the outcome of the current one stayed unknown. */
     boolean wouldRepeat(Node node, Outcome.Unknown unknown) {
-        return isRerun(unknown) || (allowsAttemptAfterCurrent() && mayRepeat(unknown, unknownError(node, unknown)));
+        return isRerun(unknown)
+                || (allowsAttemptAfterCurrent()
+                        && mayRepeat(unknown, unknownError(node, unknown, /* callerTimedOut= */ false)));
     }
 
     /**
@@ -181,15 +183,16 @@ final class RetryRules {
                 && call.retry().coversUnknownOutcome(error);
     }
 
-    private HaException unknownError(Node node, Outcome.Unknown unknown) {
+    private HaException unknownError(Node node, Outcome.Unknown unknown, boolean callerTimedOut) {
         TaskDefinition task = call.task();
+        String timeout = callerTimedOut ? "the timeout of the calling task" : "its timeout";
         String message = "Task " + task + " (" + call.id() + ", attempt " + history.currentNumber() + ") "
                 + (unknown.timedOut() ? "timed out" : "has an unknown outcome") + " on node " + node.id()
                 + " and may have run: " + unknown.reason()
                 + (!unknown.timedOut() && task.retry().onNodeLoss() == NodeLoss.FAIL
                         ? ". The task is not retried, because it has onNodeLoss = FAIL."
                         : hasRetry() ? "." : ". The task is not retried, because retry is not configured.")
-                + (unknown.timedOut() ? " If the task needs more time, raise its timeout in @HaTask." : "");
+                + (unknown.timedOut() ? " If the task needs more time, raise " + timeout + " in @HaTask." : "");
         return switch (unknown.cause()) {
             case TIMED_OUT -> new HaTaskTimeoutException(message, task.name(), call.id(), node.id(), null);
             case LOST -> new TaskOutcomeUnknownException(message, task.name(), call.id(), node.id(), Reason.LOST, null);

@@ -119,9 +119,7 @@ final class MethodCaller {
         return !(original instanceof Outcome.Succeeded) || runningAttempt.isDurable() || !runningAttempt.isOverdue(now)
                 ? original
                 : new Outcome.Unknown(
-                        "the method returned after its timeout of "
-                                + runningAttempt.details().timeoutText(),
-                        true);
+                        "the method returned after " + runningAttempt.details().deadlineText(), true);
     }
 
     /**
@@ -350,8 +348,7 @@ final class MethodCaller {
             log.debug("Task {} threw after it was stopped ({})", attempt, stop, error);
         }
         return switch (stop) {
-            case TIMED_OUT ->
-                new Outcome.Unknown("the attempt was interrupted after its timeout of " + attempt.timeoutText(), true);
+            case TIMED_OUT -> new Outcome.Unknown("the attempt was interrupted after " + attempt.deadlineText(), true);
             case MASTERSHIP_LOST ->
                 Outcome.Unknown.interrupted("the attempt was interrupted on node "
                         + self.get().id() + ", whose mastership of epoch " + attempt.epoch() + " ended");

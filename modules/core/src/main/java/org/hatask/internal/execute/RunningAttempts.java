@@ -95,11 +95,13 @@ public final class RunningAttempts {
                 runningAttempt.stopState().stopWithStack(StopCause.TIMED_OUT, () -> mayReadStack(runningAttempt));
         boolean stoppedFirst = stack != null;
         if (stoppedFirst) {
+            Attempt attempt = runningAttempt.details();
             log.warn(
-                    "Task {} exceeded its timeout of {}; interrupting it."
-                            + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks{}",
-                    runningAttempt.details(),
-                    runningAttempt.details().timeoutText(),
+                    "Task {} exceeded {}; interrupting it."
+                            + " If the task needs more time, raise {} in @HaTask or under ha.tasks{}",
+                    attempt,
+                    attempt.deadlineText(),
+                    attempt.inheritsDeadline() ? "the timeout of the calling task" : "its timeout",
                     stack);
         }
     }

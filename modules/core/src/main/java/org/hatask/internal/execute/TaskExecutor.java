@@ -441,6 +441,7 @@ public final class TaskExecutor implements AutoCloseable {
                 mastership.heldEpoch(partition),
                 task.stored().timeout(),
                 deadline,
+                /* inheritsDeadline= */ false,
                 self.get().id(),
                 "",
                 Trace.NONE,

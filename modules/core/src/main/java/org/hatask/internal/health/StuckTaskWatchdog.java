@@ -74,7 +74,7 @@ public final class StuckTaskWatchdog {
     }
 
     private static String describe(Attempt stuck) {
-        return "task " + stuck.task().name() + " (" + stuck.taskId() + ") has not finished after its timeout of "
-                + stuck.timeoutText() + ", although it was interrupted";
+        return "task " + stuck.task().name() + " (" + stuck.taskId() + ") has not finished after "
+                + stuck.deadlineText() + ", although it was interrupted";
     }
 }

@@ -35,6 +35,9 @@ final class PendingCall {
     /** The header of a call whose caller has a {@link Attempt#slotListener}. Its value has no meaning. */
     static final String REPORT_SLOT = "ha-report-slot";
 
+    /** The header of a call that {@linkplain Attempt#inheritsDeadline inherits its deadline}. Its value has no meaning. */
+    static final String INHERITED_DEADLINE = "ha-inherited-deadline";
+
     private final long id;
     private final Attempt attempt;
     /** Null for an outcome query. */
@@ -122,6 +125,9 @@ final class PendingCall {
         }
         if (attempt.slotListener() != null) {
             headers.put(REPORT_SLOT, "1");
+        }
+        if (attempt.inheritsDeadline()) {
+            headers.put(INHERITED_DEADLINE, "1");
         }
         if (traced) {
             headers.putAll(attempt.trace().headers());

@@ -104,6 +104,7 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
                 call.epoch(),
                 task.direct().timeout(),
                 deadline,
+                call.headers().containsKey(PendingCall.INHERITED_DEADLINE),
                 callerNode,
                 body.context(),
                 Trace.of(call.headers()),

@@ -117,6 +117,7 @@ class DrainsTest {
                 7,
                 definition.direct().timeout(),
                 deadline,
+                /* inheritsDeadline= */ false,
                 "n2",
                 "",
                 Trace.NONE,

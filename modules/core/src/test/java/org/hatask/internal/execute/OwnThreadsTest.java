@@ -144,6 +144,7 @@ class OwnThreadsTest {
                 1,
                 task.direct().timeout(),
                 nanos.get() + Duration.ofHours(1).toNanos(),
+                /* inheritsDeadline= */ false,
                 "n7",
                 "",
                 Trace.NONE,

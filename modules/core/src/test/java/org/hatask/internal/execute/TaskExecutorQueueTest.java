@@ -235,6 +235,7 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
                 0,
                 Tasks.DEFAULTS.timeout(),
                 nanoTime() + time.toNanos(),
+                /* inheritsDeadline= */ false,
                 "n7",
                 "",
                 Trace.NONE,

@@ -227,7 +227,7 @@ public final class AttemptRunner {
         if (!record.isExclusive() && !claimed.holdsLimit() && !attempt.timeout().equals(TaskDefinition.NO_LIMIT)) {
             Timeouts.completeAfter(
                     awaited,
-                    new Outcome.Unknown("the task did not finish within its timeout of " + attempt.timeoutText(), true),
+                    new Outcome.Unknown("the task did not finish within " + attempt.deadlineText(), true),
                     attempt.timeout().plus(TIMEOUT_GRACE).toNanos());
         }
         whenComplete(awaited, (result, error) -> {
