@@ -42,6 +42,14 @@ public final class RoleRouter {
                 node -> task.labelsMissingOn(node).isEmpty());
     }
 
+    /** Returns the members that can execute the task now. For a {@code MASTER} task, returns those that can after an election. */
+    public static List<Node> possibleExecutors(ClusterView view, TaskDefinition task) {
+        List<Node> withRole = task.placement().role() == Role.MASTER
+                ? filter(view.members(), Node::mayBecomeMaster)
+                : candidates(view, task.placement().role(), Partition.CLUSTER);
+        return compatible(filter(withRole, node -> task.labelsMissingOn(node).isEmpty()), task);
+    }
+
     /** Returns the labels for lack of which no member can execute the task. Empty if labels are not the obstacle. */
     public static Set<String> missingLabels(ClusterView view, TaskDefinition task) {
         if (task.placement().role() == Role.MASTER) {

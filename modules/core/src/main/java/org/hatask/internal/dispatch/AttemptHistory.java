@@ -1,8 +1,11 @@
 package org.hatask.internal.dispatch;
 
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.hatask.internal.attempt.TaskObserver.CallResult;
 import org.hatask.internal.balance.RoleRouter;
@@ -14,6 +17,9 @@ final class AttemptHistory {
     /** The incarnations of the nodes. An incarnation is the id of one run of a node. */
     private final Set<String> nodes = new HashSet<>();
 
+    /** The nodes on which an attempt was lost, by incarnation. */
+    private final Map<String, Node> lostNodes = new LinkedHashMap<>();
+
     private int count;
     private CallResult lastResult = CallResult.NOT_RUN;
 
@@ -21,6 +27,15 @@ final class AttemptHistory {
         nodes.add(node.incarnation());
         count++;
         lastResult = result;
+    }
+
+    /** Records that the node or its connection failed during an attempt. A timeout or an interruption is not such a loss. */
+    void addLoss(Node node) {
+        lostNodes.put(node.incarnation(), node);
+    }
+
+    Collection<Node> lostNodes() {
+        return lostNodes.values();
     }
 
     void addSuccess() {

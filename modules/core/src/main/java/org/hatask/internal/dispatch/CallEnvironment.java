@@ -11,6 +11,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.Verdict;
+import org.hatask.internal.text.LogThrottle;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param keyQueues orders this node's calls of ordered tasks
  * @param keyWaitLimit limits the wait in {@code keyQueues}
  * @param callQueues keeps calls at this node until a node has a free slot
+ * @param lossWarnings limits the warnings about lost attempts, by task name
  */
 record CallEnvironment(
         Supplier<ClusterView> view,
@@ -47,4 +49,5 @@ record CallEnvironment(
         RetryBudget budget,
         KeyQueues keyQueues,
         WaitLimit keyWaitLimit,
-        CallQueues callQueues) {}
+        CallQueues callQueues,
+        LogThrottle<String> lossWarnings) {}

@@ -9,12 +9,16 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.health.NodeHealthGate;
 import org.hatask.internal.health.Verdict;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reports the attempts and the end of one {@link Execution} to the circuit breakers, the {@link Verdict},
  * {@link MissingMasters}, the {@link CallQueue} and the observers. Not thread-safe.
  */
 final class CallReporter {
+
+    private static final Logger log = LoggerFactory.getLogger(CallReporter.class);
 
     /** The attempt in progress, with the objects that must be notified of its outcome. */
     record RunningAttempt(
@@ -80,6 +84,20 @@ final class CallReporter {
             finished.freePlace(outcome, now);
             environment.missingMasters().onOutcome(finished.attempt(), outcome);
             finished.observer().finished(outcome, now - finished.sinceNanos());
+        }
+    }
+
+    /** Names the task before a retry starts. If the call kills its nodes, neither they nor this node may be able to log it later. */
+    void warnIfLost(Node node, Outcome.Unknown outcome, long now) {
+        if (outcome.cause() == Outcome.Unknown.Cause.LOST
+                && environment.lossWarnings().allows(call.task().name(), "", now)) {
+            log.warn(
+                    "{} lost its attempt on node {}: {}. The task's retry and onNodeLoss settings decide whether it runs again."
+                            + " If nodes keep failing during this task, check whether the task kills them, for example by using too"
+                            + " much memory. This warning appears at most once a minute for each task",
+                    call.label(),
+                    node.id(),
+                    outcome.reason());
         }
     }
 

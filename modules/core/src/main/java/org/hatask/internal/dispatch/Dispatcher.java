@@ -47,6 +47,7 @@ import org.hatask.internal.health.Verdict;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
+import org.hatask.internal.text.LogThrottle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -161,7 +162,8 @@ public final class Dispatcher implements AutoCloseable {
                 budget,
                 new KeyQueues(executor.queueCapacity()),
                 new WaitLimit(),
-                queues);
+                queues,
+                new LogThrottle<>(Duration.ofMinutes(1)));
         endWaitsOnNextChange();
     }
 

@@ -99,6 +99,10 @@ final class Execution {
         if (query != null) {
             return nextQueryAction(query);
         }
+        HaException tooRisky = retries.protectLastNode(environment.view().get());
+        if (tooRisky != null) {
+            return end(new Action.Throw(tooRisky), CallResult.UNKNOWN);
+        }
         Action action = nextActionBeforeAttempt();
         if (action instanceof Action.Throw failure) {
             return failUndispatched(failure.error());
@@ -172,6 +176,7 @@ final class Execution {
         } else if (outcome instanceof Outcome.Failed failed) {
             follow(retries.onFailure(node, failed, call.deadline(startedNanos) - now));
         } else if (outcome instanceof Outcome.Unknown unknown) {
+            reporter.warnIfLost(node, unknown, now);
             follow(retries.onUnknown(node, unknown, call.deadline(startedNanos) - now));
         } else if (outcome instanceof Outcome.NotSent notSent) {
             search.onNotSent(node, notSent);

@@ -31,6 +31,7 @@ import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.Verdict;
+import org.hatask.internal.text.LogThrottle;
 import org.jspecify.annotations.Nullable;
 
 /** Creates an {@link Execution} for three nodes and a manual clock. Each subclass tests one subject. */
@@ -181,7 +182,8 @@ abstract class ExecutionFixture {
                 budget,
                 keyQueues,
                 keyWaitLimit,
-                callQueues);
+                callQueues,
+                new LogThrottle<>(Duration.ofMinutes(1)));
     }
 
     static Action.SendAttempt tried(Action action) {

@@ -16,6 +16,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.Verdict;
+import org.hatask.internal.text.LogThrottle;
 
 /** Makes the calls of one node with the real {@link Execution}, for simulations in other packages. Its strategy is round robin. */
 public final class SimulatedDispatcher {
@@ -48,7 +49,8 @@ public final class SimulatedDispatcher {
                 new RetryBudget(0.2, RetryBudget.MIN_PER_SECOND, clock::now),
                 new KeyQueues(1),
                 new WaitLimit(),
-                new CallQueues(verdict.breakers(), clock::now));
+                new CallQueues(verdict.breakers(), clock::now),
+                new LogThrottle<>(Duration.ofMinutes(1)));
     }
 
     public void forgetDepartedNodes() {

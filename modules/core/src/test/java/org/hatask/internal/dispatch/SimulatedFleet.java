@@ -41,6 +41,7 @@ import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.supervision.IdleSleep;
+import org.hatask.internal.text.LogThrottle;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -377,7 +378,8 @@ final class SimulatedFleet extends SimulatedClock {
                     budget,
                     new KeyQueues(1),
                     new WaitLimit(),
-                    queues);
+                    queues,
+                    new LogThrottle<>(Duration.ofMinutes(1)));
             health.tick();
             every(250 * MILLI, health::tick);
         }
