@@ -96,6 +96,7 @@ abstract class ExecutionFixture {
     final Node n1 = node("n1");
     final Node n2 = node("n2");
     final Node n3 = node("n3");
+    final Node n4 = node("n4");
     final FakeHealthGate fitness = new FakeHealthGate();
     ClusterView view = view(new Master("n1", "n1-a", 7, Instant.EPOCH, "first"), n1, n2, n3);
 
@@ -132,6 +133,11 @@ abstract class ExecutionFixture {
                 OperatorCommands.NONE,
                 Assignment.NONE,
                 new CompletableFuture<>());
+    }
+
+    /** Lets a call that was lost on two nodes start again, because more than one node is left. */
+    void addFourthNode() {
+        view = view(view.master(), n1, n2, n3, n4);
     }
 
     @Nullable

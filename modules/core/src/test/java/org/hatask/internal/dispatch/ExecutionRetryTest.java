@@ -75,6 +75,7 @@ class ExecutionRetryTest extends ExecutionFixture {
 
     @Test
     void withRetryEveryAttemptGoesToANodeNotTriedBefore() {
+        addFourthNode();
         Execution execution = execution("retried");
 
         assertThat(allEndWith(execution, DIED)).containsExactly("n1", "n2", "n3");
@@ -146,6 +147,8 @@ class ExecutionRetryTest extends ExecutionFixture {
 
     @Test
     void anUnknownOutcomeIsRetriedUnlessExcludedByName() {
+        view = view(view.master(), n1, n2);
+
         assertThat(allEndWith(execution("choosy"), DIED)).hasSize(9);
         assertThat(allEndWith(execution("onlyFailures"), DIED)).hasSize(1);
     }
@@ -219,6 +222,7 @@ class ExecutionRetryTest extends ExecutionFixture {
 
     @Test
     void theLossOfANodeNeedsNoBudgetButATimeoutDoes() {
+        addFourthNode();
         budget = new RetryBudget(0, 0, () -> nanos);
         long start = nanos;
 

@@ -87,8 +87,8 @@ class FloodTest {
     private void flood(LinkTransport from) {
         byte[] arguments = Tasks.CODEC.writeArguments(SmallNode.HOLD, new Object[] {"x".repeat(SIZE)});
         for (int i = 0; i < LARGE_CALLS; ) {
-            CompletableFuture<Outcome> outcome =
-                    from.send(small, SmallNode.attempt(SmallNode.HOLD, "large-" + i), arguments);
+            CompletableFuture<Outcome> outcome = from.send(
+                    small, SmallNode.attempt(SmallNode.HOLD, "large-" + i), arguments, new CompletableFuture<>());
             if (outcome.getNow(null) instanceof Outcome.NotSent || outcome.getNow(null) instanceof Outcome.Refused) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200)); // Send as fast as the network allows.
             } else {
@@ -103,7 +103,10 @@ class FloodTest {
         await().atMost(Duration.ofSeconds(60)).until(() -> {
             Attempt attempt = SmallNode.attempt(SmallNode.ECHO, text);
             return TestTasks.get(honest.send(
-                            small, attempt, Tasks.CODEC.writeArguments(SmallNode.ECHO, new Object[] {text})))
+                            small,
+                            attempt,
+                            Tasks.CODEC.writeArguments(SmallNode.ECHO, new Object[] {text}),
+                            new CompletableFuture<>()))
                     .equals(new Outcome.Succeeded(text));
         });
         assertThat(process.isAlive()).isTrue();
@@ -127,7 +130,8 @@ class FloodTest {
         honest.send(
                 small,
                 SmallNode.attempt(SmallNode.RELEASE, "release"),
-                Tasks.CODEC.writeArguments(SmallNode.RELEASE, new Object[0]));
+                Tasks.CODEC.writeArguments(SmallNode.RELEASE, new Object[0]),
+                new CompletableFuture<>());
 
         List<Outcome> ended = outcomes.stream().map(TestTasks::get).toList();
         assertThat(ended).contains(new Outcome.Succeeded(SIZE));

@@ -61,7 +61,11 @@ class MemoryNetworkTest {
     }
 
     private CompletableFuture<Outcome> call(String argument) {
-        return a.send(other, TestTasks.attempt("t" + argument.length()), TestTasks.bytes(argument));
+        return a.send(
+                other,
+                TestTasks.attempt("t" + argument.length()),
+                TestTasks.bytes(argument),
+                new CompletableFuture<>());
     }
 
     @Test

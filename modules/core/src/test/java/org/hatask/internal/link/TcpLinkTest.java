@@ -81,7 +81,11 @@ class TcpLinkTest {
     }
 
     private static CompletableFuture<Outcome> start(LinkTransport from, Node to, String argument) {
-        return from.send(to, TestTasks.attempt(UUID.randomUUID().toString()), TestTasks.bytes(argument));
+        return from.send(
+                to,
+                TestTasks.attempt(UUID.randomUUID().toString()),
+                TestTasks.bytes(argument),
+                new CompletableFuture<>());
     }
 
     @Test

@@ -202,11 +202,13 @@ class BalancingTest {
     void aBusyNodeReportsItsRetryDelayOverTheLink() throws Exception {
         CompletableFuture<String> running = holdOnN2("n1", "busy");
         LinkTransport link = nodes.node("n1").bean(Engine.class).transport();
-        CompletableFuture<Outcome> waiting = link.send(n2(), attempt("waiting"), arguments("", "busy"));
+        CompletableFuture<Outcome> waiting =
+                link.send(n2(), attempt("waiting"), arguments("", "busy"), new CompletableFuture<>());
         AtomicReference<Outcome> refused = new AtomicReference<>();
         // Once the third call is refused, the second call must be waiting in the queue.
         await().until(() -> {
-            refused.set(link.send(n2(), attempt("third"), arguments("", "free")).get(30, TimeUnit.SECONDS));
+            refused.set(link.send(n2(), attempt("third"), arguments("", "free"), new CompletableFuture<>())
+                    .get(30, TimeUnit.SECONDS));
             return refused.get() instanceof Outcome.Refused;
         });
 

@@ -217,6 +217,16 @@ class KotlinClusterTest {
     }
 
     @Test
+    fun `the stop of a suspend function cancels its call`() = withDesk { node ->
+        coroutineScope {
+            val call = launch { hangInACall("nested call of $node") }
+            while ("nested call of $node started" !in events) delay(10)
+            call.cancelAndJoin()
+        }
+        awaitEvent("nested call of $node cancelled")
+    }
+
+    @Test
     fun `a timeout cancels the coroutine`() = withDesk { node ->
         assertThrows<HaTaskTimeoutException> { hangBriefly("timeout of $node") }
         awaitEvent("timeout of $node cancelled")

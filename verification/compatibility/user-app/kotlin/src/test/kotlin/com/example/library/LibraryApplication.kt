@@ -112,6 +112,9 @@ class Catalog {
 class Printer {
     @HaTask(role = WORKER)
     suspend fun print(): String = "${TaskContext.current().task()} for ${TaskContext.current().callerNode()}"
+
+    @HaTask(role = WORKER)
+    suspend fun hang(name: String) = hangUntilCancelled(name)
 }
 
 @Service
@@ -143,6 +146,8 @@ class Desk(val printer: Printer) {
     suspend fun nested(): String = withContext(Dispatchers.Default) { printer.print() }
 
     suspend fun hang(name: String) = hangUntilCancelled(name)
+
+    suspend fun hangInACall(name: String) = printer.hang(name)
 
     @HaTask(role = MASTER, timeout = "1s")
     suspend fun hangBriefly(name: String) = hangUntilCancelled(name)
@@ -176,13 +181,13 @@ class Desk(val printer: Printer) {
         delay(1)
         with(TaskContext.current()) { events += "${task()} durable=$isDurable caller=${callerNode()}" }
     }
+}
 
-    private suspend fun hangUntilCancelled(name: String) {
-        try {
-            events += "$name started"
-            awaitCancellation()
-        } finally {
-            events += "$name cancelled"
-        }
+private suspend fun hangUntilCancelled(name: String) {
+    try {
+        events += "$name started"
+        awaitCancellation()
+    } finally {
+        events += "$name cancelled"
     }
 }

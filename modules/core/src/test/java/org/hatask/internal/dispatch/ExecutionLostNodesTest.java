@@ -1,0 +1,98 @@
+package org.hatask.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.time.Instant;
+import java.util.List;
+import org.hatask.TaskOutcomeUnknownException;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.cluster.Master;
+import org.hatask.internal.cluster.Node;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** Tests that a call which may kill its nodes leaves the last node alive. */
+class ExecutionLostNodesTest extends ExecutionFixture {
+
+    private void elect(Node master, Node... members) {
+        view = view(new Master(master.id(), master.incarnation(), view.lastEpoch() + 1, Instant.EPOCH, ""), members);
+    }
+
+    private static void lose(Execution execution, Node node) {
+        assertThat(tried(execution.next()).node()).isEqualTo(node);
+        execution.onOutcome(node, DIED);
+    }
+
+    @Test
+    void aCallThatWasLostOnTwoNodesDoesNotStartOnTheLastOne() {
+        Execution execution = execution("retried");
+
+        assertThat(allEndWith(execution, DIED)).containsExactly("n1", "n2");
+
+        assertThat(thrown(execution.next()))
+                .hasMessageContainingAll("retried", "lost on the nodes n1 and n2", "only node n3")
+                .isInstanceOfSatisfying(
+                        TaskOutcomeUnknownException.class,
+                        error -> assertThat(error.reason()).isEqualTo(TaskOutcomeUnknownException.Reason.LOST));
+    }
+
+    @Test
+    void aMasterCallEndsWithoutWaitingForTheLastPossibleMaster() {
+        Execution execution = execution("retriedOnMaster");
+        lose(execution, n1);
+        elect(n2, n2, n3);
+        lose(execution, n2);
+
+        assertThat(thrown(execution.next())).hasMessageContaining("only node n3");
+    }
+
+    @Test
+    void aMasterCallContinuesIfTwoOtherNodesCanBecomeMaster() {
+        Execution execution = execution("retriedOnMaster");
+        lose(execution, n1);
+        elect(n2, n2, n3, n4);
+        lose(execution, n2);
+        elect(n3, n3, n4);
+
+        assertThat(tried(execution.next()).node()).isEqualTo(n3);
+    }
+
+    @Test
+    void aWaitingCallDoesNotKillTheFirstNodeThatReturns() {
+        elect(n2, n2, n3);
+        Execution execution = execution("retried");
+        lose(execution, n2);
+        lose(execution, n3);
+        view = view(null);
+        assertThat(execution.next()).isInstanceOf(Action.Wait.class);
+
+        view = view(null, aNode("n2", "n2-b").build());
+
+        assertThat(thrown(execution.next())).hasMessageContaining("only node n2");
+    }
+
+    @Test
+    void allOtherRetriesReachTheLastNode() {
+        for (Outcome second : List.of(TIMED_OUT, INTERRUPTED, Outcome.Failed.of(new IllegalStateException()))) {
+            Execution execution = execution("retried");
+            lose(execution, n1);
+
+            assertThat(allEndWith(execution, second)).startsWith("n2", "n3");
+        }
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void theCallerNamesTheTaskBeforeTheRetryAndOnlyOnceAMinute(CapturedOutput log) {
+        Execution execution = execution("retried");
+
+        lose(execution, n1);
+        assertThat(log).contains("retried (t1) lost its attempt on node n1: the node died");
+
+        lose(execution, n2);
+        assertThat(log).containsOnlyOnce("lost its attempt");
+    }
+}
