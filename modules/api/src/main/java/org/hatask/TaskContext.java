@@ -155,7 +155,8 @@ public interface TaskContext {
 
     /**
      * Returns whether this attempt should stop, for example because the caller has cancelled it, the timeout has passed, or the node
-     * has lost its mastership. HA Task also interrupts the thread in these cases.
+     * has lost its mastership. HA Task also interrupts the thread in these cases, and cancels the futures of the direct calls that the
+     * attempt has made so far, except those of finished steps.
      */
     boolean isCancelled();
 
