@@ -17,7 +17,7 @@ final class AttemptHistory {
     /** The incarnations of the nodes. An incarnation is the id of one run of a node. */
     private final Set<String> nodes = new HashSet<>();
 
-    /** The nodes on which an attempt was lost, by incarnation. */
+    /** The nodes on which an attempt was lost, by id, so that a restarted node counts once. */
     private final Map<String, Node> lostNodes = new LinkedHashMap<>();
 
     private int count;
@@ -31,7 +31,7 @@ final class AttemptHistory {
 
     /** Records that the node or its connection failed during an attempt. A timeout or an interruption is not such a loss. */
     void addLoss(Node node) {
-        lostNodes.put(node.incarnation(), node);
+        lostNodes.put(node.id(), node);
     }
 
     Collection<Node> lostNodes() {

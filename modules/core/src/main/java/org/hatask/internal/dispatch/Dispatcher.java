@@ -96,7 +96,7 @@ public final class Dispatcher implements AutoCloseable {
     /**
      * Counts the unfinished calls. {@link #awaitCalls} replaces the counter, so that later calls are not waited for.
      */
-    private volatile AtomicInteger openCalls = new AtomicInteger();
+    private volatile AtomicInteger unfinishedCalls = new AtomicInteger();
 
     /** For each {@code ALL} task, the ids of the members that the last warning has reported as lacking the task. */
     private final Map<String, List<String>> reportedWithoutTask = new ConcurrentHashMap<>();
@@ -274,15 +274,15 @@ public final class Dispatcher implements AutoCloseable {
 
     /** Registers a call, and returns the action to run when it has finished. */
     private Runnable register() {
-        AtomicInteger counter = openCalls;
+        AtomicInteger counter = unfinishedCalls;
         counter.incrementAndGet();
         return counter::decrementAndGet;
     }
 
     /** Blocks until the calls that this node has made so far have finished, or until {@code atMost} has passed. */
     public void awaitCalls(Duration atMost) {
-        AtomicInteger counter = openCalls;
-        openCalls = new AtomicInteger();
+        AtomicInteger counter = unfinishedCalls;
+        unfinishedCalls = new AtomicInteger();
         long end = System.nanoTime() + atMost.toNanos();
         while (counter.get() > 0 && end - System.nanoTime() > 0) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
@@ -427,9 +427,19 @@ public final class Dispatcher implements AutoCloseable {
         }
         Runnable finished = register();
         call.whenDone(finished);
-        OpenCalls.cancelOnStop(call.result, call::cancelForStoppedCaller);
+        OpenCalls.cancelOnStop(call.result, () -> call.giveUp(Interest.STOPPED));
         call.advance();
         return call.result;
+    }
+
+    /** States what the caller of an {@link AsyncCall} still wants. */
+    private enum Interest {
+        WAITS,
+        /** The future is being completed, for example by {@code orTimeout}. A running attempt continues. */
+        COMPLETED,
+        CANCELLED,
+        /** The caller is a task that was stopped. The next action cancels the future, so that the callbacks get their context. */
+        STOPPED
     }
 
     /**
@@ -445,7 +455,26 @@ public final class Dispatcher implements AutoCloseable {
         /** Runs the later actions, the last of which runs the callbacks on the result. */
         private final Executor continuation;
 
-        private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
+        /** Gives up before it completes. A callback would run after those of the application, which may block. */
+        private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>() {
+            @Override
+            public boolean complete(@Nullable Object value) {
+                giveUp(Interest.COMPLETED);
+                return super.complete(value);
+            }
+
+            @Override
+            public boolean completeExceptionally(Throwable error) {
+                giveUp(Interest.COMPLETED);
+                return super.completeExceptionally(error);
+            }
+
+            @Override
+            public boolean cancel(boolean mayInterruptIfRunning) {
+                giveUp(Interest.CANCELLED);
+                return super.cancel(mayInterruptIfRunning);
+            }
+        };
 
         /** The pending attempt or query, which is cancelled together with the call. */
         private volatile @Nullable CompletableFuture<Outcome> pendingOutcome;
@@ -453,14 +482,13 @@ public final class Dispatcher implements AutoCloseable {
         /** Ends the latest wait, or withdraws the latest attempt, when it is completed. */
         private volatile @Nullable CompletableFuture<?> withdrawal;
 
-        private volatile boolean callerStopped;
+        private volatile Interest interest = Interest.WAITS;
 
         AsyncCall(TaskCallState state, ValueCopier.ArgumentSnapshot arguments, Execution execution, String context) {
             this.state = state;
             this.arguments = arguments;
             this.execution = execution;
             this.continuation = callbacks.forCurrentCaller(context);
-            whenDone(this::withdrawIfUnwanted);
         }
 
         /** Avoids {@code whenComplete}, which creates a further exception for each cancelled call of a fan-out. */
@@ -471,20 +499,21 @@ public final class Dispatcher implements AutoCloseable {
             });
         }
 
-        /** Leaves the result to the next action, so that the callbacks get their context, and do not delay the other cancellations. */
-        void cancelForStoppedCaller() {
-            callerStopped = true;
-            withdrawIfUnwanted();
+        void giveUp(Interest how) {
+            if (!result.isDone()) {
+                interest = how;
+                withdrawIfUnwanted();
+            }
         }
 
         private boolean isUnwanted() {
-            return callerStopped || result.isDone();
+            return interest != Interest.WAITS;
         }
 
         /** Must also follow each change of the pending futures, because the caller may have given up before that change. */
         private void withdrawIfUnwanted() {
             CompletableFuture<Outcome> outcome = pendingOutcome;
-            if (outcome != null && (callerStopped || result.isCancelled())) {
+            if (outcome != null && (interest == Interest.CANCELLED || interest == Interest.STOPPED)) {
                 outcome.cancel(true);
             }
             CompletableFuture<?> latest = withdrawal;
@@ -509,7 +538,9 @@ public final class Dispatcher implements AutoCloseable {
         private boolean runAction() {
             if (isUnwanted()) {
                 execution.abandon();
-                result.cancel(true);
+                if (interest == Interest.STOPPED) {
+                    result.cancel(true);
+                }
                 return false;
             }
             Action action = execution.next();

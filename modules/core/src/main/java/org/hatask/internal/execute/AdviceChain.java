@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -156,7 +157,7 @@ public final class AdviceChain {
         Object start() throws Throwable {
             Object result = proceed();
             if (result instanceof CompletableFuture<?> future) {
-                OpenCalls.cancelOnStop(future, () -> future.cancel(true));
+                OpenCalls.cancelOnStop(future, () -> cancelled.complete(null));
                 future.whenComplete((value, error) -> {
                     if (future.isCancelled()) {
                         cancelled.complete(null);
@@ -169,7 +170,7 @@ public final class AdviceChain {
         @Override
         protected @Nullable Object invokeJoinpoint() throws Throwable {
             if (cancelled.isDone()) {
-                return null;
+                throw new CancellationException("The call was cancelled before it had started");
             }
             Object result = dispatch.run();
             if (result instanceof Future<?> future) {

@@ -98,7 +98,7 @@ class DurableMode {
 
     /** Returns the executor that completes a future of the current thread. See {@link Callbacks#forCurrentCaller}. */
     Executor resultCallbacks(@Nullable String callerContext) {
-        return Runnable::run;
+        return manager.callbacks().forCurrentCaller(callerContext);
     }
 
     /** Returns the running parts. Throws an {@link HaException} with the reason if there are none. */

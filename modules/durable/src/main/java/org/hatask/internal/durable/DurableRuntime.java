@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.cluster.ClusterState;
@@ -264,11 +263,6 @@ class DurableRuntime extends DurableMode {
     @Override
     CompletableFuture<TaskRecord> resultFuture(String taskId) {
         return awaitedResults.register(taskId);
-    }
-
-    @Override
-    Executor resultCallbacks(@Nullable String callerContext) {
-        return dependencies.callbacks().forCurrentCaller(callerContext);
     }
 
     @Override

@@ -16,6 +16,7 @@ import org.hatask.internal.durable.schedule.Timetable;
 import org.hatask.internal.durable.watch.FailureCache;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.WorkerSettings;
+import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.node.DurableWork;
 import org.hatask.internal.supervision.EngineLifecycle;
@@ -97,6 +98,10 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         return test != null
                 ? test.createMode(workerSettings.get())
                 : new DurableRuntime(this, dependencies, workerSettings.get());
+    }
+
+    Callbacks callbacks() {
+        return dependencies.callbacks();
     }
 
     DurableMode mode() {

@@ -212,10 +212,12 @@ class AbandonedCallsTest {
         await().until(() -> STARTED.contains("running"));
         CompletableFuture<String> waiting = desk.future("waiting");
         await().until(() -> attemptsOn(Caller.MASTER) == 2);
+        // A slow fallback must not delay the withdrawal.
+        CompletableFuture<Void> fallback = waiting.thenRun(() -> await().until(() -> attemptsOn(Caller.MASTER) == 1));
 
         running.completeExceptionally(new TimeoutException());
-        waiting.complete("fallback");
-        await().until(() -> attemptsOn(Caller.MASTER) == 1);
+        waiting.complete("too late");
+        fallback.join();
         gate.countDown();
 
         assertThat(desk.future("later")).succeedsWithin(PATIENCE);
