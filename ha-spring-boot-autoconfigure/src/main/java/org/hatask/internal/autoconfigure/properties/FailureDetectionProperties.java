@@ -14,13 +14,13 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Properties of failure detection. The defaults suit an online system that responds within 500ms on average.
  *
  * @param slowAfter duration after which an attempt counts as slow, unless the task sets its own. By default, an attempt
- *     is slow if it takes more than 1s, and more than twice as long as on another node
- * @param badRate percentage of slow or missing responses within the window at which a node is marked as sick
+ *     is slow if it takes more than 1s, and more than twice as long as on the other nodes
+ * @param badRate percentage of slow calls within the window at which a node is slow, and of missing responses at which it is sick
  * @param window length of the sliding window of responses, in whole seconds
- * @param minimumCalls minimum number of responses within the window before a node can be marked as sick
+ * @param minimumCalls minimum number of responses within the window before a node can be slow or sick
  * @param quarantine how long a sick node gets no tasks before being probed. Doubles after every failed recovery,
  *     up to 5m
- * @param maxExcluded maximum percentage of the live nodes that may be excluded at the same time
+ * @param maxExcluded maximum percentage of the live nodes that may be avoided as slow or sick at the same time
  */
 @SuppressWarnings("JavaDurationGetSecondsGetNano") // Only the fraction of a second is meant.
 public record FailureDetectionProperties(

@@ -89,6 +89,10 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
                 "state",
                 BreakerStatus.values(),
                 (source, status) -> Meters.oneIf(source.status(id) == status)));
+        meters.add(ofPeer.gauge(
+                "ha.peer.slow",
+                "1 while a peer is slow, according to this node",
+                source -> Meters.oneIf(source.isSlow(id))));
         if (!id.equals(view.get().self().id())) {
             meters.add(ofPeer.gauge(
                     "ha.link.pending",
@@ -109,6 +113,10 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
                 .member(id)
                 .map(node -> healthGate.condition(node).status())
                 .orElse(BreakerStatus.UNREACHABLE);
+    }
+
+    private boolean isSlow(String id) {
+        return view.get().member(id).map(healthGate::slowness).isPresent();
     }
 
     private int pending(String id) {

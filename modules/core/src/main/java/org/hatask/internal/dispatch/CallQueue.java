@@ -263,7 +263,7 @@ final class CallQueue {
                 }
                 window(node).occupy(now);
                 firstSentAt = Objects.requireNonNullElse(firstSentAt, now);
-                return new Place(node, window(node), usableNodes, hasWaited, firstSentAt, now);
+                return new Place(node, window(node), usableNodes, firstSentAt, now);
             }
         }
     }
@@ -279,21 +279,13 @@ final class CallQueue {
         private final long firstSentAt;
 
         private final long sentAt;
-        private volatile boolean hasWaited;
         private volatile long runningSince;
         private boolean isFree;
 
-        private Place(
-                Node node,
-                NodeWindow window,
-                LongFunction<List<Node>> usableNodes,
-                boolean hasWaited,
-                long firstSentAt,
-                long now) {
+        private Place(Node node, NodeWindow window, LongFunction<List<Node>> usableNodes, long firstSentAt, long now) {
             this.node = node;
             this.window = window;
             this.usableNodes = usableNodes;
-            this.hasWaited = hasWaited;
             this.firstSentAt = firstSentAt;
             this.sentAt = now;
             this.runningSince = now;
@@ -303,7 +295,6 @@ final class CallQueue {
         @Override
         public boolean onWaiting() {
             long now = nanoTime.getAsLong();
-            hasWaited = true;
             runningSince = now + WAIT_REPORT_INTERVAL.toNanos();
             List<Node> others = RoleRouter.filter(usableNodes.apply(now), other -> !other.isSameProcessAs(node));
             synchronized (CallQueue.this) {
@@ -367,26 +358,6 @@ final class CallQueue {
                 window.free(waiting > 0);
             }
             wakeFirstCalls();
-        }
-
-        @Override
-        public int slots() {
-            return node.slotsOf(task);
-        }
-
-        @Override
-        public boolean hasWaited() {
-            return hasWaited;
-        }
-
-        @Override
-        public long runningSince() {
-            return runningSince;
-        }
-
-        @Override
-        public int waitingCalls() {
-            return waiting;
         }
 
         @Override

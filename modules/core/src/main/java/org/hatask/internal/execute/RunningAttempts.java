@@ -297,8 +297,15 @@ public final class RunningAttempts {
     public List<OpenAttempt> openMasterAttempts() {
         return runningAttempts.stream()
                 .filter(RunningAttempt::isForMaster)
-                .map(attempt -> new OpenAttempt(
-                        attempt.details().task(), attempt.details().timeout(), attempt.age(), attempt.runningFor()))
+                .map(OpenAttempt::of)
+                .toList();
+    }
+
+    /** Returns the attempts of direct calls that are running or queued. */
+    public List<OpenAttempt> openCalls() {
+        return runningAttempts.stream()
+                .filter(attempt -> !attempt.isDurable())
+                .map(OpenAttempt::of)
                 .toList();
     }
 
@@ -309,7 +316,13 @@ public final class RunningAttempts {
      * @param age the time since this node received the attempt
      * @param runningFor the time since the method was called; zero while the attempt is queued
      */
-    public record OpenAttempt(TaskDefinition task, Duration timeout, Duration age, Duration runningFor) {}
+    public record OpenAttempt(TaskDefinition task, Duration timeout, Duration age, Duration runningFor) {
+
+        static OpenAttempt of(RunningAttempt attempt) {
+            return new OpenAttempt(
+                    attempt.details().task(), attempt.details().timeout(), attempt.age(), attempt.runningFor());
+        }
+    }
 
     /** Returns whether the method of this attempt is inside {@link System#exit}. */
     @SuppressWarnings("ReferenceEquality") // Each attempt is one object.

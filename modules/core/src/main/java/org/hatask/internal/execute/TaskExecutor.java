@@ -30,6 +30,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.execute.pool.FairPool;
@@ -117,6 +118,9 @@ public final class TaskExecutor implements AutoCloseable {
          *     because the task has advanced on this node
          */
         void finished(Attempt attempt, Outcome outcome, long tookNanos, boolean countsForNodeHealth);
+
+        /** Handles the outcome of a direct call once more, with the times of the attempt at its end. */
+        default void callFinished(OpenAttempt call, Outcome outcome) {}
     }
 
     /**
@@ -422,6 +426,9 @@ public final class TaskExecutor implements AutoCloseable {
         }
         boolean countsForNodeHealth = reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep();
         runListener.finished(attempt, reported, tookNanos, countsForNodeHealth);
+        if (!runningAttempt.isDurable()) {
+            runListener.callFinished(OpenAttempt.of(runningAttempt), reported);
+        }
         attempts.finish(runningAttempt, outcome);
     }
 

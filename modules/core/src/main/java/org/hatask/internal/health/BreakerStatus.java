@@ -6,7 +6,7 @@ public enum BreakerStatus {
     UP,
     /** The node could not be reached, and receives only an occasional trial call until one succeeds. */
     UNREACHABLE,
-    /** Too many calls to the node were slow or got no response, or an operator has forced the breaker open. The node is excluded. */
+    /** Too many calls to the node were lost or have timed out, or an operator has forced the breaker open. The node is excluded. */
     SICK,
     /** The node receives a few calls, whose outcomes decide whether it has recovered. Ends after 30 s without a call. */
     PROBING

@@ -1,6 +1,7 @@
 package org.hatask.internal.health;
 
 import java.util.List;
+import org.hatask.internal.attempt.CallCounts;
 
 /**
  * The health data from the latest heartbeat of a node with an open link.
@@ -9,11 +10,14 @@ import java.util.List;
  * @param incarnation the incarnation of the node
  * @param overloaded the tasks whose calls wait for a thread on the node, although their runs are not slow
  * @param full the tasks without a free slot on the node
+ * @param calls the node's recent direct calls, for each task
  */
-public record HealthReport(String nodeId, String incarnation, List<String> overloaded, List<String> full) {
+public record HealthReport(
+        String nodeId, String incarnation, List<String> overloaded, List<String> full, List<CallCounts> calls) {
 
     public HealthReport {
         overloaded = List.copyOf(overloaded);
         full = List.copyOf(full);
+        calls = List.copyOf(calls);
     }
 }

@@ -8,8 +8,6 @@ import io.github.resilience4j.circuitbreaker.IllegalStateTransitionException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.hatask.internal.cluster.Node;
@@ -26,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #update} makes every change to the circuit breaker, and {@link #setStatus} every change to the status.
  *   <li>An operator can change the circuit breaker at any time, without the monitor. Every decision therefore starts
  *       with {@link #refresh}.
- *   <li>Slow calls and unanswered calls are both recorded as errors, so one failure rate covers both.
  *   <li>Every change of state of the circuit breaker starts a new <em>generation</em>, and a call counts only in the
  *       generation in which the call started. Calls from before the breaker opened thus do not count as probes.
  * </ul>
@@ -48,8 +45,6 @@ final class NodeBreaker {
     /** How long probing lasts without a probe. Only direct calls are probes, and an application may make none. */
     private static final long PROBE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private static final long SLOW_NANOS = NodeBreakers.SLOW_CALL_THRESHOLD.toNanos();
-
     private static final StatusWithReason UP = new StatusWithReason(BreakerStatus.UP, null);
     private static final StatusWithReason UNREACHABLE = new StatusWithReason(
             BreakerStatus.UNREACHABLE, "the last connection attempt failed or heartbeats are missing");
@@ -62,7 +57,6 @@ final class NodeBreaker {
     private final CircuitBreakerConfig config;
     private final FailureSettings settings;
     private final LongSupplier nanoTime;
-    private final Map<String, CallTimes> timesByTask = new ConcurrentHashMap<>();
 
     /** The statuses that ended since the last {@link #drainStatuses}, so that listeners do not miss a short one. */
     private final List<StatusWithReason> pastStatuses = new ArrayList<>();
@@ -82,14 +76,8 @@ final class NodeBreaker {
     private long sickSinceNanos;
     private long lastReachedNanos;
 
-    /** When the latest call that was slow by a comparison leaves the window. Also read without the monitor. */
-    private volatile long slowUntilNanos;
-
     /** When the latest lost call leaves the window. */
     private long lostUntilNanos;
-
-    /** Whether slow calls have opened the circuit breaker before. */
-    private boolean hasBeenSlow;
 
     /** See {@link #hasOwnFault}. */
     private volatile boolean ownFault;
@@ -104,7 +92,6 @@ final class NodeBreaker {
         this.settings = settings;
         this.nanoTime = nanoTime;
         this.lastReachedNanos = nanoTime.getAsLong();
-        this.slowUntilNanos = lastReachedNanos;
         this.lostUntilNanos = lastReachedNanos;
     }
 
@@ -114,10 +101,6 @@ final class NodeBreaker {
 
     CircuitBreaker circuitBreaker() {
         return breaker;
-    }
-
-    CallTimes times(String task) {
-        return timesByTask.computeIfAbsent(task, name -> new CallTimes(settings.window()));
     }
 
     // --- calls
@@ -140,7 +123,7 @@ final class NodeBreaker {
     }
 
     /** Records the outcome of a call, and returns whether the state of the circuit breaker changed. */
-    synchronized boolean record(int callGeneration, HealthSignal signal, long tookNanos, long slowAfterNanos) {
+    synchronized boolean record(int callGeneration, HealthSignal signal, long tookNanos) {
         boolean changed = refresh();
         if (callGeneration != generation) {
             return changed;
@@ -153,24 +136,13 @@ final class NodeBreaker {
             return false;
         }
         idleSinceNanos = nanoTime.getAsLong();
-        // Scale the duration so that the task's own threshold equals the threshold of the circuit breaker.
-        long scaled = (long) ((double) tookNanos / slowAfterNanos * SLOW_NANOS);
-        long nanos = tookNanos > slowAfterNanos ? Math.max(scaled, SLOW_NANOS + 1) : Math.min(scaled, SLOW_NANOS);
         return signal == HealthSignal.BAD
-                ? update(() -> breaker.onError(nanos, TimeUnit.NANOSECONDS, BadCallException.INSTANCE), null)
-                : update(() -> breaker.onSuccess(nanos, TimeUnit.NANOSECONDS), null);
-    }
-
-    synchronized void onSlowCall() {
-        slowUntilNanos = nanoTime.getAsLong() + settings.window().toNanos();
+                ? update(() -> breaker.onError(tookNanos, TimeUnit.NANOSECONDS, BadCallException.INSTANCE), null)
+                : update(() -> breaker.onSuccess(tookNanos, TimeUnit.NANOSECONDS), null);
     }
 
     synchronized void onLostCall() {
         lostUntilNanos = nanoTime.getAsLong() + settings.window().toNanos();
-    }
-
-    boolean hasRecentSlowCall(long now) {
-        return now - slowUntilNanos < 0;
     }
 
     /** Returns whether the node may get the next call. */
@@ -258,16 +230,13 @@ final class NodeBreaker {
         generation++;
         probesLeft = breakerState == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
         idleSinceNanos = nanoTime.getAsLong();
-        boolean isOpenedByCalls = breakerState == State.OPEN && sickReason == null;
-        boolean isSlow = isOpenedByCalls && hasRecentSlowCall(idleSinceNanos);
-        boolean losesCalls = isOpenedByCalls && idleSinceNanos - lostUntilNanos < 0;
+        boolean losesCalls = sickReason == null && idleSinceNanos - lostUntilNanos < 0;
         ownFault = switch (breakerState) {
             case FORCED_OPEN -> true;
-            case OPEN -> ownFault || losesCalls || (isSlow && hasBeenSlow);
+            case OPEN -> ownFault || losesCalls;
             case HALF_OPEN -> ownFault;
             case CLOSED, DISABLED, METRICS_ONLY -> false;
         };
-        hasBeenSlow |= isSlow;
         sickSinceNanos = before == State.CLOSED ? idleSinceNanos : sickSinceNanos;
         setStatus(statusAfter(before, sickReason), unreachable);
         return true;
@@ -303,13 +272,11 @@ final class NodeBreaker {
     /** Describes the window, which the circuit breaker keeps after opening. */
     private String describeBadCalls(State before) {
         CircuitBreaker.Metrics metrics = breaker.getMetrics();
-        int bad = metrics.getNumberOfFailedCalls();
-        int slow = metrics.getNumberOfSlowFailedCalls();
         String window = config.getSlidingWindowType() == SlidingWindowType.TIME_BASED
                 ? " calls within " + Durations.format(Duration.ofSeconds(config.getSlidingWindowSize()))
                 : " recent calls";
-        return bad + " of " + metrics.getNumberOfBufferedCalls() + (before == State.HALF_OPEN ? " probes" : window)
-                + " were bad (" + slow + " too slow, " + (bad - slow) + " without a response)";
+        return metrics.getNumberOfFailedCalls() + " of " + metrics.getNumberOfBufferedCalls()
+                + (before == State.HALF_OPEN ? " probes" : window) + " were lost or have timed out";
     }
 
     // --- queries
@@ -320,11 +287,7 @@ final class NodeBreaker {
         return breakerState == State.OPEN || breakerState == State.HALF_OPEN || breakerState == State.FORCED_OPEN;
     }
 
-    /**
-     * Returns whether the node is sick because its calls were slow by a comparison or were lost, or because of an operator. Timeouts alone
-     * do not show that the node is the cause. Nor does the first opening for slow calls, because a new node
-     * must still open its connections and fill its caches.
-     */
+    /** Returns whether the node is sick because of lost calls or an operator. Timeouts alone do not show that the node is the cause. */
     boolean hasOwnFault() {
         return ownFault;
     }
@@ -365,7 +328,7 @@ final class NodeBreaker {
         static final BadCallException INSTANCE = new BadCallException();
 
         private BadCallException() {
-            super("slow or unanswered call", null, false, false);
+            super("unanswered call", null, false, false);
         }
     }
 }

@@ -24,8 +24,8 @@ public final class NodeBreakers {
     /** Name of the shared configuration, and prefix of the names of the circuit breakers. */
     public static final String SHARED_CONFIG_NAME = "ha-task";
 
-    /** The slow-call threshold of the circuit breakers. Durations are scaled so that it equals each task's own threshold. */
-    static final Duration SLOW_CALL_THRESHOLD = Duration.ofSeconds(1);
+    /** The slow-call threshold of the circuit breakers. No call reaches it, because {@link SlowNodes} judges the durations. */
+    private static final Duration SLOW_CALL_THRESHOLD = Duration.ofDays(365);
 
     private final CircuitBreakerRegistry registry;
     private final CircuitBreakerConfig config;

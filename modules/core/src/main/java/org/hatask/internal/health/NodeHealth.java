@@ -10,23 +10,21 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.hatask.Role;
 import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.CallCounts;
 import org.hatask.internal.attempt.Outcome;
-import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.definition.EligibleNodes;
-import org.hatask.internal.definition.Placement;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.health.ExclusionGuard.ExclusionCandidate;
+import org.hatask.internal.health.ExclusionGuard.ExclusionDecision;
 import org.hatask.internal.health.NodeBreaker.StatusWithReason;
 import org.hatask.internal.supervision.IdleSleep;
 import org.jspecify.annotations.Nullable;
@@ -35,30 +33,20 @@ import org.jspecify.annotations.Nullable;
  * Keeps calls away from unhealthy nodes. Tracks the health of all cluster members, including this node, by the outcomes
  * of calls, the members' own reports and their reachability.
  *
- * <p>The {@linkplain org.hatask.internal.health package} defines the terms, and {@link CallRating} rates each finished call.
- * Waiting for a thread makes a call slow only if another node has had room for the call all the time, so that a weak node still loses
- * its share. A call with a {@link SlotUse} moves to a free slot by itself, so its wait never counts.
+ * <p>The {@linkplain org.hatask.internal.health package} defines the terms. The circuit breakers count this node's lost calls and timeouts,
+ * and {@link SlowNodes} compares the counts in the members' heartbeats.
  *
- * <p>The health timer calls {@link #tick} several times a second. Each tick checks the calls in flight, so a hanging
- * call counts as slow without a timer of its own. A call in flight or a member that is not up prevents the {@link
+ * <p>The health timer calls {@link #tick} several times a second. A call in flight or a member that is not up prevents the {@link
  * IdleSleep} of that timer.
  *
  * <p>Each {@link NodeBreaker} owns the status of one node. The monitor of this object guards the set of known nodes
  * and the exclusions. A calling thread takes the monitor only for an unknown node, or
- * when its call changes the state of a node. Lock order: this object, a {@link TrackedCall}, a {@link NodeBreaker}.
+ * when its call changes the state of a node. Lock order: this object, then a {@link NodeBreaker}.
  */
 public final class NodeHealth implements NodeHealthGate {
 
     /** An attempt that times out at most this much too early still counts as having used its full timeout. */
     private static final Duration TIMEOUT_TOLERANCE = Duration.ofSeconds(1);
-
-    /** How long a pending call that must use its node waits for a heartbeat that may report overload, before it counts as slow. */
-    private static final Duration REPORT_DELAY = Duration.ofSeconds(3);
-
-    /** A node hangs if the calls in all its slots have been timing out for this time, and for many usual calls of another node. */
-    private static final Duration SHORTEST_HANG = Duration.ofMinutes(1);
-
-    private static final int USUAL_CALLS_PER_HANG = 5;
 
     private final FailureSettings settings;
     private final NodeBreakers registry;
@@ -69,6 +57,7 @@ public final class NodeHealth implements NodeHealthGate {
     private final LongSupplier nanoTime;
     private final Clock clock;
     private final IdleSleep idleSleep;
+    private final SlowNodes slowNodes;
 
     private final Set<TrackedCall> callsInFlight = ConcurrentHashMap.newKeySet();
 
@@ -83,6 +72,9 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** The reports at the last tick, by incarnation. */
     private volatile Map<String, HealthReport> lastReports = Map.of();
+
+    /** The incarnations of the sick and the slow nodes that calls avoid. */
+    private volatile Set<String> avoided = Set.of();
 
     private volatile boolean panic;
 
@@ -115,6 +107,7 @@ public final class NodeHealth implements NodeHealthGate {
         this.nanoTime = nanoTime;
         this.clock = clock;
         this.idleSleep = idleSleep;
+        this.slowNodes = new SlowNodes(settings, listener, clock, nanoTime.getAsLong());
     }
 
     // --- dispatch
@@ -134,6 +127,11 @@ public final class NodeHealth implements NodeHealthGate {
     public boolean isFull(Node node, String task) {
         HealthReport report = lastReports.get(node.incarnation());
         return report != null && report.full().contains(task);
+    }
+
+    /** Returns whether calls should prefer other nodes, because the node is slow or sick, and not too many nodes are. */
+    public boolean isAvoided(Node node) {
+        return avoided.contains(node.incarnation());
     }
 
     private List<Node> onlyReachable(List<Node> nodes) {
@@ -160,7 +158,6 @@ public final class NodeHealth implements NodeHealthGate {
             return null;
         }
         TrackedCall call = new TrackedCall(breaker, attempt, slotUse, generation, now);
-        call.times.addRunning(now);
         callsInFlight.add(call);
         idleSleep.wake();
         return call;
@@ -181,7 +178,7 @@ public final class NodeHealth implements NodeHealthGate {
         return member != null ? member : new NodeBreaker(node, registry.createUnregistered(node), settings, nanoTime);
     }
 
-    /** A call in flight. Its monitor guards {@code recorded}. */
+    /** A call in flight. */
     private final class TrackedCall implements AttemptPermit {
 
         private final NodeBreaker breaker;
@@ -189,15 +186,6 @@ public final class NodeHealth implements NodeHealthGate {
         private final @Nullable SlotUse slotUse;
         private final int generation;
         private final long startNanos;
-        private final long slowAfterNanos;
-        private final CallTimes times;
-        private boolean recorded;
-
-        /** The start of the time that can make the call slow, which is after any overload. */
-        private volatile long countedSinceNanos;
-
-        /** Whether other calls have waited at this caller during this call. A weak node's calls outlast the queue of a fan-out. */
-        private volatile boolean othersHaveWaited;
 
         TrackedCall(NodeBreaker breaker, Attempt attempt, @Nullable SlotUse slotUse, int generation, long startNanos) {
             this.breaker = breaker;
@@ -205,55 +193,21 @@ public final class NodeHealth implements NodeHealthGate {
             this.slotUse = slotUse;
             this.generation = generation;
             this.startNanos = startNanos;
-            this.countedSinceNanos = startNanos;
-            this.slowAfterNanos = attempt.task().direct().slowAfter().toNanos();
-            this.times = breaker.times(attempt.task().name());
-        }
-
-        /** Returns the time that can make the call slow. */
-        long countedNanos(long now) {
-            return Math.max(0, now - (slotUse == null ? countedSinceNanos : slotUse.runningSince()));
-        }
-
-        /** Returns whether the call shows nothing about the speed of its node. While all nodes are full, a weak node is better than none. */
-        boolean isPartOfBacklog() {
-            return slotUse != null
-                    && !attempt.task().direct().slowAfterIsSet()
-                    && (slotUse.hasWaited() || othersHaveWaited || slotUse.waitingCalls() > 0);
         }
 
         @Override
         public void complete(Outcome outcome, long now) {
-            if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.HANDED_BACK) {
-                abandon();
-                return;
-            }
             if (!callsInFlight.remove(this)) {
                 return;
             }
             long tookNanos = now - startNanos;
-            boolean succeeded = outcome instanceof Outcome.Succeeded;
-            if (succeeded || tookNanos > slowAfterNanos) {
-                times.addFinished(tookNanos, succeeded, now);
-            }
-            times.removeRunning(startNanos);
+            HealthSignal signal = rate(outcome, tookNanos);
             boolean timedOut = outcome instanceof Outcome.Unknown unknown && unknown.timedOut();
-            int timeouts = timedOut ? times.addTimeout(now - countedNanos(now), now) : 0;
-
-            CallRating.Facts facts = facts(outcome, timedOut && timesOutOnAllOthers(now), now);
-            HealthSignal signal = CallRating.rate(facts);
-
-            if (facts.hasResponse() && !facts.exceedsThreshold() && !facts.inBacklog()) {
-                times.onGoodCall();
-            }
-            if (outcome instanceof Outcome.Unknown lost && lost.cause() == Outcome.Unknown.Cause.LOST) {
+            if (signal == HealthSignal.BAD && !timedOut) {
                 breaker.onLostCall();
             }
-            boolean changed = record(signal, facts.countedNanos(), facts.threshold());
-            if (facts.timesOutEverywhere()) {
-                return; // The task is the cause, so even a long timeout shows no hang of the node.
-            }
-            if (timedOut && showsHang(tookNanos, timeouts, now)) {
+            boolean changed = breaker.record(generation, signal, tookNanos);
+            if (signal == HealthSignal.BAD && timedOut && hasUsedUpLongTimeout(tookNanos)) {
                 // Long calls are too rare to fill the window of a circuit breaker.
                 breaker.quarantine("task " + attempt.task().name() + " (" + attempt.taskId()
                         + ") has not finished within its timeout");
@@ -264,141 +218,63 @@ public final class NodeHealth implements NodeHealthGate {
             }
         }
 
-        private CallRating.Facts facts(Outcome outcome, boolean timesOutEverywhere, long now) {
-            long took = now - startNanos;
-            long counted = countedNanos(now);
-            boolean inBacklog = isPartOfBacklog();
-            SlowThreshold threshold;
-            if (inBacklog || timesOutEverywhere) {
-                threshold = SlowThreshold.NEVER;
-            } else if (took > CallRating.LONG_CALL_NANOS || counted > slowAfterNanos) {
-                threshold = threshold(now);
-            } else {
-                // A comparison reads the times of all nodes, and could not make this quick call slow.
-                threshold = new SlowThreshold(slowAfterNanos, true, slowAfterNanos);
+        /** Counts an exception as a response, because it comes from the task. */
+        private HealthSignal rate(Outcome outcome, long tookNanos) {
+            if (outcome instanceof Outcome.Unknown unknown) {
+                return switch (unknown.cause()) {
+                    case LOST -> HealthSignal.BAD;
+                    case TIMED_OUT -> isCutShort() || hangsElsewhere(tookNanos) ? HealthSignal.NONE : HealthSignal.BAD;
+                    case INTERRUPTED -> HealthSignal.NONE;
+                };
             }
-            return new CallRating.Facts(
-                    outcome,
-                    took,
-                    counted,
-                    attempt.deadlineNanos() - startNanos,
-                    attempt.timeout().toNanos(),
-                    threshold,
-                    inBacklog,
-                    timesOutEverywhere,
-                    breaker.hasRecentSlowCall(now));
+            return outcome instanceof Outcome.Succeeded || outcome instanceof Outcome.Failed
+                    ? HealthSignal.GOOD
+                    : HealthSignal.NONE;
+        }
+
+        /** Returns whether the caller had so little time left for the attempt that a timeout proves nothing. */
+        private boolean isCutShort() {
+            return attempt.deadlineNanos() - startNanos < attempt.timeout().toNanos() / 2;
         }
 
         /**
-         * Returns whether the task has the same trouble on all other nodes that have had calls of it. The task is then the cause, and this
-         * call shows nothing about its node. Otherwise a hanging partner would cost each node the calls of its other tasks.
+         * Returns whether at least half of the other nodes with calls of the task have one that has not succeeded in half of this time. The
+         * task is then the cause. Otherwise a hanging partner would cost each node the calls of its other tasks.
          */
-        private boolean timesOutOnAllOthers(long now) {
-            String task = attempt.task().name();
-            boolean found = false;
-            for (Node other : otherNodes().toList()) {
-                CallTimes otherTimes = breaker(other).times(task);
-                if (other.marks().fails(task) || otherTimes.timesOut(now) || hasSimilarCall(other, now)) {
-                    found = true;
-                } else if (!Double.isNaN(otherTimes.highMean(now))) {
-                    return false;
-                }
-            }
-            return found;
+        private boolean hangsElsewhere(long tookNanos) {
+            List<CallCounts> elsewhere = lastReports.values().stream()
+                    .filter(report ->
+                            !report.incarnation().equals(breaker.node().incarnation()))
+                    .flatMap(report -> report.calls().stream())
+                    .filter(counts -> counts.task().equals(attempt.task().name()))
+                    .filter(counts -> counts.calls() > 0 || counts.longestUnsuccessfulNanos() >= tookNanos / 2)
+                    .toList();
+            long hanging = elsewhere.stream()
+                    .filter(counts -> counts.longestUnsuccessfulNanos() >= tookNanos / 2)
+                    .count();
+            return hanging > 0 && 2 * hanging >= elsewhere.size();
         }
 
-        /** Returns whether a call of the task has been running on the other node for at least three quarters of this call's time. */
-        private boolean hasSimilarCall(Node other, long now) {
-            long similar = countedNanos(now) / 4 * 3;
-            return callsInFlight.stream()
-                    .anyMatch(call -> call.breaker.node().isSameProcessAs(other)
-                            && call.attempt.task().name().equals(attempt.task().name())
-                            && call.countedNanos(now) >= similar);
-        }
-
-        private Stream<Node> otherNodes() {
-            TaskDefinition task = attempt.task();
-            return EligibleNodes.all(view.get(), task)
-                    .filter(other -> !other.isSameProcessAs(breaker.node())
-                            && task.placement().role() != Role.MASTER);
-        }
-
-        /** Returns a high estimate of the task's mean time on the best other node, if such a node has had calls. */
-        private OptionalDouble bestOtherMean(long now) {
-            return otherNodes()
-                    .filter(other -> takesWork(other, attempt.task()))
-                    .mapToDouble(
-                            other -> breaker(other).times(attempt.task().name()).highMean(now))
-                    .filter(mean -> !Double.isNaN(mean))
-                    .min();
-        }
-
-        /**
-         * Returns whether this call has used up a long timeout, or whether the calls in all slots of the node have long been timing out
-         * while the task succeeds on another node.
-         */
-        private boolean showsHang(long tookNanos, int timeouts, long now) {
+        private boolean hasUsedUpLongTimeout(long tookNanos) {
             Duration timeout = attempt.timeout();
-            if (timeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0
-                    && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout.toNanos()) {
-                return true;
-            }
-            long timingOutFor = times.timingOutFor(now).toNanos();
-            return slotUse != null
-                    && timeouts >= slotUse.slots()
-                    && timingOutFor >= Math.max(SHORTEST_HANG.toNanos(), slowAfterNanos)
-                    && USUAL_CALLS_PER_HANG * bestOtherMean(now).orElse(Double.POSITIVE_INFINITY)
-                            < (double) timingOutFor;
+            return timeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0
+                    && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout.toNanos();
         }
 
         @Override
         public void abandon() {
             if (callsInFlight.remove(this)) {
-                times.removeRunning(startNanos);
-                record(HealthSignal.NONE, 0, SlowThreshold.NEVER);
+                breaker.record(generation, HealthSignal.NONE, 0);
             }
         }
 
-        void recordIfSlow(SlowThreshold threshold, long now) {
-            Placement placement = attempt.task().placement();
-            long delay = placement.role() == Role.MASTER || placement.followsKey() ? REPORT_DELAY.toNanos() : 0;
-            long counted = countedNanos(now);
-            if (counted - delay > threshold.nanos() && threshold.blamesNode() && !isPartOfBacklog()) {
-                record(HealthSignal.BAD, counted, threshold);
+        /** Returns for how long this call, or the calls behind it, have been waiting for a slot or a thread; 0 if they do not wait. */
+        long waitingFor(long now) {
+            if (slotUse != null) {
+                return slotUse.waitingFor(now);
             }
-        }
-
-        /** Compares the node with the best other one. Each estimate errs in favour of the node. */
-        SlowThreshold threshold(long now) {
-            TaskDefinition task = attempt.task();
-            if (task.direct().slowAfterIsSet() && !task.direct().slowAfter().equals(TaskDefinition.NO_LIMIT)) {
-                return new SlowThreshold(slowAfterNanos, true, slowAfterNanos);
-            }
-            OptionalDouble best = bestOtherMean(now);
-            if (best.isEmpty()) {
-                return new SlowThreshold(
-                        task.placement().hasChoiceOfNodes()
-                                ? task.direct().slowAfterAlone().toNanos()
-                                : Long.MAX_VALUE,
-                        // The other nodes are missing from the comparison because they fail this task.
-                        otherNodes().noneMatch(other -> other.marks().fails(task.name())),
-                        0);
-            }
-            long tolerated = (long) (2 * best.getAsDouble());
-            return new SlowThreshold(
-                    Math.max(slowAfterNanos, tolerated), times.isSteadilySlowerThan(tolerated, now), tolerated);
-        }
-
-        /** Records the call at most once, and returns whether the state of the node changed. */
-        private synchronized boolean record(HealthSignal signal, long tookNanos, SlowThreshold threshold) {
-            if (recorded) {
-                return false;
-            }
-            recorded = true;
-            if (signal == HealthSignal.BAD && threshold.toleratedNanos() > 0 && tookNanos > threshold.nanos()) {
-                breaker.onSlowCall();
-            }
-            return breaker.record(generation, signal, tookNanos, threshold.nanos());
+            HealthReport report = lastReports.get(breaker.node().incarnation());
+            return report != null && report.overloaded().contains(attempt.task().name()) ? now - startNanos : 0;
         }
     }
 
@@ -411,7 +287,8 @@ public final class NodeHealth implements NodeHealthGate {
         Map<String, HealthReport> latest = new LinkedHashMap<>();
         reports.get().forEach(report -> latest.put(report.incarnation(), report));
         lastReports = latest;
-        checkCalls(latest, now);
+        findOverloads(now);
+        slowNodes.update(view.get().members(), latest, now);
         breakers.forEach((incarnation, breaker) -> updateReachability(breaker, latest.containsKey(incarnation)));
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
@@ -427,30 +304,15 @@ public final class NodeHealth implements NodeHealthGate {
         breakers.values().forEach(NodeBreaker::markReachable);
     }
 
-    private void checkCalls(Map<String, HealthReport> latest, long now) {
+    private void findOverloads(long now) {
         Map<String, NodeCondition> found = new HashMap<>();
-        Map<CallTimes, SlowThreshold> thresholds = new HashMap<>();
         for (TrackedCall call : callsInFlight) {
             Node node = call.breaker.node();
             TaskDefinition task = call.attempt.task();
-            SlotUse slotUse = call.slotUse;
-            long waitingFor = slotUse == null ? 0 : slotUse.waitingFor(now);
-            if (waitingFor > 0) {
-                call.othersHaveWaited = true;
-            }
-            // A call without a SlotUse does not move, so room that appears later proves nothing against its node.
-            boolean hasFoundAllFull = call.countedSinceNanos != call.startNanos;
-            if (slotUse == null
-                    && isOverloaded(node, task, latest)
-                    && (hasFoundAllFull || !hasNodeWithRoom(task, latest))) {
-                call.countedSinceNanos = now;
-                waitingFor = now - call.startNanos;
-            } else {
-                call.recordIfSlow(thresholds.computeIfAbsent(call.times, key -> call.threshold(now)), now);
-            }
-            if (waitingFor > call.slowAfterNanos && !found.containsKey(node.incarnation())) {
-                String reason =
-                        "calls of task " + task.name() + " wait for a " + (slotUse == null ? "thread" : "free slot");
+            if (!found.containsKey(node.incarnation())
+                    && call.waitingFor(now) > task.direct().slowAfter().toNanos()) {
+                String reason = "calls of task " + task.name() + " wait for a "
+                        + (call.slotUse == null ? "thread" : "free slot");
                 NodeCondition before = overloads.get(node.incarnation());
                 found.put(
                         node.incarnation(),
@@ -458,26 +320,6 @@ public final class NodeHealth implements NodeHealthGate {
             }
         }
         overloads = found;
-    }
-
-    /** Ignores the last report of an unreachable node, which may have frozen since. */
-    private boolean isOverloaded(Node node, TaskDefinition task, Map<String, HealthReport> latest) {
-        HealthReport report = latest.get(node.incarnation());
-        return report != null
-                && report.overloaded().contains(task.name())
-                && condition(node).status() != BreakerStatus.UNREACHABLE;
-    }
-
-    private boolean hasNodeWithRoom(TaskDefinition task, Map<String, HealthReport> latest) {
-        return task.placement().takesAnyNode()
-                && EligibleNodes.all(view.get(), task)
-                        .anyMatch(node -> takesWork(node, task) && !isOverloaded(node, task, latest));
-    }
-
-    private boolean takesWork(Node node, TaskDefinition task) {
-        return condition(node).status() == BreakerStatus.UP
-                && !node.marks().avoidsWork()
-                && !node.marks().fails(task.name());
     }
 
     private void syncMembers() {
@@ -525,25 +367,34 @@ public final class NodeHealth implements NodeHealthGate {
         }
     }
 
-    /** Decides which sick nodes get no calls, and notifies the listener of all changes. */
+    /** Decides which sick nodes get no calls and which slow ones are avoided, and notifies the listener of all changes. */
     private synchronized void excludeAndPublish() {
-        List<ExclusionGuard.ExclusionCandidate> living = new ArrayList<>();
+        List<ExclusionCandidate> living = new ArrayList<>();
+        List<ExclusionCandidate> withSlowNodes = new ArrayList<>();
+        List<Slowness> slow = new ArrayList<>();
         for (Node node : view.get().members()) {
             NodeBreaker breaker = breakers.get(node.incarnation());
             if (breaker != null && node.canReceiveTasks() && !breaker.isUnreachable()) {
-                living.add(new ExclusionGuard.ExclusionCandidate(
-                        node.incarnation(), breaker.isSick(), breaker.sickSince()));
+                boolean isSick = breaker.isSick();
+                Long slowSince = slowNodes.slowSince(node);
+                living.add(new ExclusionCandidate(node.incarnation(), isSick, breaker.sickSince()));
+                // The sick nodes come first, so that a slow node never makes a sick one get calls again.
+                withSlowNodes.add(new ExclusionCandidate(
+                        node.incarnation(),
+                        isSick || slowSince != null,
+                        isSick || slowSince == null ? Long.MIN_VALUE : slowSince));
+                Stream.ofNullable(slowness(node)).forEach(slow::add);
             }
         }
-        ExclusionGuard.ExclusionDecision decision = ExclusionGuard.decide(living, settings.maxExcluded());
+        ExclusionDecision decision = ExclusionGuard.decide(living, settings.maxExcluded());
         breakers.forEach((incarnation, breaker) ->
                 breaker.setExcluded(decision.excluded().contains(incarnation)));
-        if (decision.panic() != panic) {
-            panic = decision.panic();
-            int sick = (int) living.stream()
-                    .filter(ExclusionGuard.ExclusionCandidate::sick)
-                    .count();
-            listener.panicChanged(panic, sick, living.size());
+        avoided = ExclusionGuard.decide(withSlowNodes, settings.maxExcluded()).excluded();
+        boolean mostAreSlow = 2 * slow.size() > living.size() && slow.stream().anyMatch(Slowness::isReported);
+        if ((decision.panic() || mostAreSlow) != panic) {
+            panic = !panic;
+            int sick = (int) living.stream().filter(ExclusionCandidate::sick).count();
+            listener.panicChanged(panic, Math.max(sick, slow.size()), living.size());
         }
         breakers.values().forEach(this::publish);
     }
@@ -571,20 +422,25 @@ public final class NodeHealth implements NodeHealthGate {
         return known != null ? known : new NodeCondition(BreakerStatus.UP, null, Instant.EPOCH);
     }
 
+    @Override
+    public @Nullable Slowness slowness(Node node) {
+        return slowNodes.slowness(node);
+    }
+
     /** Returns the reason and the start of an overload that delays this node's calls to the given node, or null. */
     public @Nullable NodeCondition overload(Node node) {
         return overloads.get(node.incarnation());
     }
 
-    /** Returns whether so many nodes look sick that none is excluded. */
+    /** Returns whether so many nodes look sick or slow that none is excluded. */
     public boolean isPanic() {
         return panic;
     }
 
-    /** Returns the sorted ids of the sick nodes that are themselves the cause. Timeouts alone do not show that. */
+    /** Returns the sorted ids of the sick and the slow nodes that the status reports. Timeouts alone do not show that a node is the cause. */
     public List<String> faultyNodes() {
         return breakers.values().stream()
-                .filter(NodeBreaker::hasOwnFault)
+                .filter(breaker -> breaker.hasOwnFault() || slowNodes.isReported(breaker.node()))
                 .map(breaker -> breaker.node().id())
                 .sorted()
                 .toList();

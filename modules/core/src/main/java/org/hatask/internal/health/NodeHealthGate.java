@@ -27,6 +27,10 @@ public interface NodeHealthGate {
     /** Returns the health of a node. */
     NodeCondition condition(Node node);
 
+    /** Returns why a node is slow, or null if it is neither slow now nor still reported. */
+    @Nullable
+    Slowness slowness(Node node);
+
     /**
      * Requests permission for an attempt on the chosen node, and starts tracking the attempt.
      *

@@ -14,20 +14,22 @@
  *       <td>Gets calls only to try a new connection, or if no node is reachable.
  *       <td>A heartbeat arrives over an open link.
  *   <tr><th>sick ({@code NodeBreaker})
- *       <td>Too many of this node's calls were slow or unanswered ({@code FailureSettings}), or one call has used up
- *           a long timeout. By default, slow means slower than on another node ({@code CallTimes}), and no call is slow
- *           while calls wait for slots ({@code SlotUse}). Or the calls in all slots of a task keep timing out while it
- *           succeeds elsewhere. A timeout does not count if the task times out on all nodes. Or an operator has forced the circuit breaker open.
+ *       <td>Too many of this node's calls were lost or have timed out ({@code FailureSettings}), or one call has used up a long
+ *           timeout. A timeout does not count if the task hangs on the other nodes too. Or an operator has forced the circuit breaker open.
  *       <td>Excluded from calls, within the limits of the {@code ExclusionGuard}.
  *       <td>Probing follows after a waiting time, the <em>quarantine</em>. Only the operator ends a forced state.
  *   <tr><th>probing ({@code NodeBreaker})
  *       <td>The quarantine is over.
  *       <td>Like sick, but gets five calls as <em>probes</em>.
  *       <td>Sick again if too many probes are bad. Otherwise up, also after 30s without a probe.
+ *   <tr><th>slow ({@code SlowNodes})
+ *       <td>By the counts in its heartbeats ({@code CallCounter}), too many of its calls were slow, and it needs more than twice as long as
+ *           the other nodes ({@code NodeComparison}). A set {@code slowAfter} needs no comparison.
+ *       <td>Calls prefer other nodes with room, within the limits of the {@code ExclusionGuard}.
+ *       <td>The counts age out.
  *   <tr><th>overloaded ({@code NodeHealth})
- *       <td>Calls wait for a slot, at this caller or on the node. Or calls without slots wait for a thread although the runs
- *           are not slow, and at some time of that wait, they could use no other node with room.
- *       <td>This time does not make a call slow.
+ *       <td>Calls wait for a slot, at this caller or on the node. Or calls without slots wait for a thread although the runs are not slow.
+ *       <td>None.
  *       <td>The evidence ends.
  *   <tr><th>starting ({@code OwnMarks})
  *       <td>The application has not finished its startup.

@@ -170,7 +170,24 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     }
 
     /**
-     * Logs the start or the end of panic mode. Normally a node whose calls fail or are slow is <em>sick</em>, and is
+     * Logs that a node is slow. This is no warning, because chance can cause the finding. The status warns if the node stays slow.
+     *
+     * @param reason null if the node is no longer slow
+     */
+    public void slownessChanged(Node node, @Nullable String reason) {
+        if (reason == null) {
+            log.info("Node {} of cluster '{}' is no longer slow", node.id(), clusterName);
+        } else {
+            log.info(
+                    "Node {} of cluster '{}' is SLOW: {}. Calls prefer other nodes where possible",
+                    node.id(),
+                    clusterName,
+                    reason);
+        }
+    }
+
+    /**
+     * Logs the start or the end of panic mode. Normally a node whose calls are lost or time out is <em>sick</em>, and is
      * <em>excluded</em>, which means that calls avoid the node. In panic mode, so many nodes are sick that none is
      * excluded.
      */

@@ -63,6 +63,9 @@ final class Link {
     /** How much longer than a round trip the response to a ping may take. Outlasts a usual garbage collection. */
     static final Duration PING_TOLERANCE = Duration.ofMillis(150);
 
+    /** The peer is late while a round trip takes longer. The time that it counts for its calls does not show a slow link. */
+    static final Duration SLOW_ROUND_TRIP = Duration.ofSeconds(1);
+
     private final Handshake.PeerId peer;
     private final boolean dialled;
     private final Wire wire;
@@ -243,11 +246,11 @@ final class Link {
         return lastPingNanos - lastReceivedNanos > 0;
     }
 
-    /** Returns whether the response to a ping is overdue. Unread data counts as a response. */
+    /** Returns whether the link is slow, or the response to a ping is overdue. Unread data counts as a response. */
     boolean isLate() {
-        return isPingUnanswered()
-                && nanoTime.getAsLong() - lastPingNanos > roundTripNanos + PING_TOLERANCE.toNanos()
-                && !wire.hasUnreadData();
+        boolean isOverdue =
+                isPingUnanswered() && nanoTime.getAsLong() - lastPingNanos > roundTripNanos + PING_TOLERANCE.toNanos();
+        return roundTripNanos > SLOW_ROUND_TRIP.toNanos() || (isOverdue && !wire.hasUnreadData());
     }
 
     private Outcome notQueued(Outbox.OfferResult offer) {

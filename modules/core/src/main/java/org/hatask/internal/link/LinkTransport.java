@@ -195,7 +195,7 @@ public final class LinkTransport implements AutoCloseable {
         return peer == null || peer.isReachable(System.nanoTime());
     }
 
-    /** Returns whether the link for calls to the node has an overdue ping. The node is then <em>late</em>, until any data arrives. */
+    /** Returns whether the node is <em>late</em>, because the link for calls to it is slow or has an overdue ping. */
     public boolean isLate(Node target) {
         PeerLinks peer = registry.peers().get(PeerId.of(target));
         Link link = peer == null ? null : peer.firstOpen();

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.attempt.TaskObserver;
-import org.hatask.internal.balance.LateNodeFilter;
+import org.hatask.internal.balance.AvoidingChooser;
 import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.balance.NodeChooser;
 import org.hatask.internal.balance.NodeLoads;
@@ -32,6 +32,7 @@ import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.pool.CallbackThreads;
+import org.hatask.internal.health.CallCounter;
 import org.hatask.internal.health.HealthTimer;
 import org.hatask.internal.health.MasterTaskWatch;
 import org.hatask.internal.health.NodeBreakers;
@@ -94,6 +95,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     private final MasterComponents components;
     private final TaskCodec codec;
     private final TaskExecutor executor;
+    private final CallCounter callCounter;
     private final NodeHealth health;
     private final StuckTaskWatchdog watchdog = new StuckTaskWatchdog();
     private final Verdict verdict;
@@ -136,6 +138,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         submissionCheck = new SubmissionCheck(beans, registrar.proxies(), callers.context());
         TaskObserver observer = newObserver();
         callbacks = new Callbacks(callbackThreads, registrar.proxies().classLoader(), callers.context(), observer);
+        callCounter = newCallCounter();
         health = newHealth();
         // Links in memory load no certificates, because these may not exist where tests run.
         linkPort = network == null ? new LinkPort(settings, cluster.identity, context) : null;
@@ -153,7 +156,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 cluster, executor, runHealth, watchdog, reachability, this::tasks, context, idleSleep);
 
         retryBudget = new RetryBudget(settings.retryShare(), RetryBudget.MIN_PER_SECOND, System::nanoTime);
-        chooser = new LateNodeFilter(new LoadBalancerNodeChooser(this::findLoadBalancer), transport::isLate);
+        chooser = newChooser();
         dispatcher = new Dispatcher(
                 cluster.state(),
                 executor,
@@ -194,7 +197,23 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     /** The executor needs {@link RunHealth}, and {@link MasterTaskWatch} needs the executor, so the lambda reads the field later. */
     private RunHealth newRunHealth() {
         MasterTaskWatch masterTasks = new MasterTaskWatch(task -> executor.usualDuration(task));
-        return new RunHealth(verdict, masterTasks, new TaskCounter(System.nanoTime()));
+        return new RunHealth(verdict, masterTasks, new TaskCounter(System.nanoTime()), callCounter);
+    }
+
+    private CallCounter newCallCounter() {
+        return new CallCounter(
+                settings.failureDetection().window(), () -> executor.attempts().openCalls(), System.nanoTime());
+    }
+
+    /**
+     * A late node may be dead, which its heartbeats show only after seconds, so it comes after a slow node. It may also have paused only
+     * for a moment, so it keeps the calls that follow a key.
+     */
+    private NodeChooser newChooser() {
+        NodeChooser balancer = new LoadBalancerNodeChooser(this::findLoadBalancer);
+        return new AvoidingChooser(
+                new AvoidingChooser(balancer, (task, node) -> health.isAvoided(node)),
+                (task, node) -> task.placement().takesAnyNode() && transport.isLate(node));
     }
 
     private TaskExecutor newExecutor(TaskObserver observer, TestSupport tests, RunHealth runHealth) {
@@ -223,7 +242,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 new NodeBreakers(registry, settings.failureDetection(), System::nanoTime, Clock.systemUTC()),
                 cluster.state()::view,
                 node -> transport.isReachable(node),
-                () -> HealthReports.latest(self(), executor, transport.links()),
+                () -> HealthReports.latest(self(), executor, callCounter, transport.links()),
                 new HealthReports(cluster.eventThread, cluster.events()),
                 System::nanoTime,
                 Clock.systemUTC(),
@@ -232,7 +251,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
 
     private LinkTransport newTransport(Connector connector) {
         TaskReceiver receiver = new TaskReceiver(this::tasks, codec, executor);
-        Supplier<NodeReport> report = () -> HealthReports.own(executor)
+        Supplier<NodeReport> report = () -> HealthReports.own(executor, callCounter)
                 .withEpoch(cluster.election().mastership().heldEpoch());
         return new LinkTransport(
                 cluster.name(),

@@ -12,14 +12,15 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealthGate;
+import org.hatask.internal.health.Slowness;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.lifecycle.ClusterEvents;
 import org.hatask.internal.lifecycle.LocalCluster;
 import org.hatask.internal.value.Events;
 
 /**
- * Derives each {@link NodeHealthChangedEvent} from the circuit breaker and the marks of a member. As in the status, the circuit breaker
- * comes first. The monitor of the {@link MarkPublisher} guards the state.
+ * Derives each {@link NodeHealthChangedEvent} from the circuit breaker, the marks and the speed of a member. They have
+ * the same order as in the status. The monitor of the {@link MarkPublisher} guards the state.
  */
 final class HealthEvents {
 
@@ -51,8 +52,17 @@ final class HealthEvents {
                             .findFirst()
                             .ifPresentOrElse(
                                     mark -> update(view, node, Status.UNHEALTHY, mark.reason()),
-                                    () -> update(view, node, Status.UP, "the node has no known fault"));
+                                    () -> updateBySpeed(view, node));
             }
+        }
+    }
+
+    private void updateBySpeed(ClusterView view, Node node) {
+        Slowness slowness = breakers.slowness(node);
+        if (slowness != null && slowness.isReported()) {
+            update(view, node, Status.UNHEALTHY, slowness.reason());
+        } else {
+            update(view, node, Status.UP, "the node has no known fault");
         }
     }
 

@@ -3,12 +3,14 @@ package org.hatask.internal.node;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.diagnosis.TaskCounter;
+import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.health.CallCounter;
 import org.hatask.internal.health.MasterTaskWatch;
 import org.hatask.internal.health.Verdict;
 
 /** Passes the outcomes of this node's attempts to the parts that evaluate them. {@link MarkPublisher} reads these parts. Thread-safe. */
-record RunHealth(Verdict verdict, MasterTaskWatch masterTasks, TaskCounter counter)
+record RunHealth(Verdict verdict, MasterTaskWatch masterTasks, TaskCounter counter, CallCounter calls)
         implements TaskExecutor.RunListener {
 
     @Override
@@ -18,5 +20,10 @@ record RunHealth(Verdict verdict, MasterTaskWatch masterTasks, TaskCounter count
             masterTasks.recordRun(attempt, outcome, tookNanos, System.nanoTime());
         }
         counter.recordRun(attempt, outcome, tookNanos, System.nanoTime());
+    }
+
+    @Override
+    public void callFinished(OpenAttempt call, Outcome outcome) {
+        calls.record(call, outcome, System.nanoTime());
     }
 }

@@ -208,7 +208,8 @@ class StrategiesTest {
                 Stream.of(taskIds).map(id -> new RunningTask("x", id, 0)).toList(),
                 List.of(),
                 List.of(),
-                0);
+                0,
+                List.of());
     }
 
     private static List<String> keys() {

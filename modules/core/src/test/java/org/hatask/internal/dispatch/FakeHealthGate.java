@@ -12,6 +12,7 @@ import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealthGate;
 import org.hatask.internal.health.SlotUse;
+import org.hatask.internal.health.Slowness;
 import org.jspecify.annotations.Nullable;
 
 /** Treats all nodes as healthy except those that a test names, and records all notifications. */
@@ -45,6 +46,11 @@ public final class FakeHealthGate implements NodeHealthGate {
         return unhealthy.contains(node.id())
                 ? new NodeCondition(BreakerStatus.SICK, "a test says so", Instant.EPOCH)
                 : new NodeCondition(BreakerStatus.UP, null, Instant.EPOCH);
+    }
+
+    @Override
+    public @Nullable Slowness slowness(Node node) {
+        return null;
     }
 
     @Override

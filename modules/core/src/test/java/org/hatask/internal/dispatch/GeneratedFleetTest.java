@@ -411,6 +411,7 @@ class GeneratedFleetTest {
                         .isEqualTo(member.worker().slots);
                 if (!member.isLost() && member.fate() != Fate.IS_HELD) {
                     assertThat(caller.alarms).as(setup).doesNotContainKey(id);
+                    assertThat(caller.health.faultyNodes()).as(setup).doesNotContain(id);
                 }
             }
         }

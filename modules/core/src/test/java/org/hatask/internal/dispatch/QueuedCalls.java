@@ -2,14 +2,17 @@ package org.hatask.internal.dispatch;
 
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.balance.AvoidingChooser;
+import org.hatask.internal.balance.NodeChooser;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.health.NodeHealthGate;
+import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 
 /** Passes the calls of one task through a real {@link CallQueue}, round robin, for the tests of the failure detection. */
@@ -21,14 +24,18 @@ public final class QueuedCalls {
     private record Waiting(CallQueue.Ticket ticket, long deadline) {}
 
     private final TaskDefinition task;
-    private final NodeHealthGate health;
+    private final NodeHealth health;
+    private final NodeChooser chooser;
     private final CallQueue queue;
     private final Queue<Waiting> waiting = new ArrayDeque<>();
     private int turn;
 
-    public QueuedCalls(TaskDefinition task, NodeHealthGate health, LongSupplier nanoTime) {
+    public QueuedCalls(TaskDefinition task, NodeHealth health, LongSupplier nanoTime) {
         this.task = task;
         this.health = health;
+        this.chooser = new AvoidingChooser(
+                (which, key, nodes) -> Optional.of(nodes.get(turn++ % nodes.size())),
+                (which, node) -> health.isAvoided(node));
         this.queue = new CallQueue(task.name(), health, nanoTime);
     }
 
@@ -56,7 +63,7 @@ public final class QueuedCalls {
             }
             waiting.remove().ticket().leave();
             if (!withRoom.isEmpty()) {
-                return start(call, withRoom.get(turn++ % withRoom.size()), now);
+                return start(call, chooser.choose(task, null, withRoom).orElseThrow(), now);
             }
         }
         return null;

@@ -10,11 +10,13 @@ import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.CallKeys;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver.CallObserver;
+import org.hatask.internal.balance.AvoidingChooser;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.execute.pool.WaitLimit;
+import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.text.LogThrottle;
 
@@ -31,12 +33,14 @@ public final class SimulatedDispatcher {
     private final Map<TaskDefinition, Integer> turns = new HashMap<>();
     private long calls;
 
-    public SimulatedDispatcher(SimulatedClock clock, Supplier<ClusterView> view, Verdict verdict) {
+    public SimulatedDispatcher(SimulatedClock clock, Supplier<ClusterView> view, Verdict verdict, NodeHealth health) {
         this.clock = clock;
         Duration electionWait = Duration.ofNanos(SimulatedFleet.ELECTION_WAIT);
         environment = new CallEnvironment(
                 view,
-                (task, key, nodes) -> Optional.of(nodes.get(turns.merge(task, 1, Integer::sum) % nodes.size())),
+                new AvoidingChooser(
+                        (task, key, nodes) -> Optional.of(nodes.get(turns.merge(task, 1, Integer::sum) % nodes.size())),
+                        (task, node) -> health.isAvoided(node)),
                 verdict,
                 MasterWaitPolicy.ELECTED,
                 new MissingMasters(electionWait),

@@ -24,6 +24,7 @@ import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.attempt.SlotListener;
 import org.hatask.internal.attempt.TaskObserver.CallObserver;
+import org.hatask.internal.balance.AvoidingChooser;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -31,8 +32,10 @@ import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.execute.pool.WaitLimit;
+import org.hatask.internal.health.CallCounter;
 import org.hatask.internal.health.FailureSettings;
 import org.hatask.internal.health.HealthListener;
 import org.hatask.internal.health.HealthReport;
@@ -123,6 +126,8 @@ final class SimulatedFleet extends SimulatedClock {
         final Attempt attempt;
         final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         long nextReport;
+        long acceptedAt;
+        long startedAt;
 
         Job(SimulatedCall call, Attempt attempt) {
             this.call = call;
@@ -138,6 +143,12 @@ final class SimulatedFleet extends SimulatedClock {
         private final Deque<Job> queue = new ArrayDeque<>();
         private final Set<Job> running = new LinkedHashSet<>();
         private final Set<Job> unanswered = new LinkedHashSet<>();
+        private final CallCounter counter = new CallCounter(
+                FAILURE_SETTINGS.window(),
+                () -> Stream.concat(running.stream(), queue.stream())
+                        .map(this::times)
+                        .toList(),
+                now);
         private Node node;
         private State state = State.ABSENT;
         private long freeSince;
@@ -243,8 +254,13 @@ final class SimulatedFleet extends SimulatedClock {
             if (state != State.FROZEN) {
                 List<String> overloaded = queue.isEmpty() ? List.of() : List.of(task.name());
                 List<String> full = running.size() < slots ? List.of() : List.of(task.name());
-                report = new HealthReport(node.id(), node.incarnation(), overloaded, full);
+                report = new HealthReport(node.id(), node.incarnation(), overloaded, full, counter.counts(now));
             }
+        }
+
+        private OpenAttempt times(Job job) {
+            Duration runningFor = Duration.ofNanos(running.contains(job) ? now - job.startedAt : 0);
+            return new OpenAttempt(task, job.attempt.timeout(), Duration.ofNanos(now - job.acceptedAt), runningFor);
         }
 
         private CompletableFuture<Outcome> send(SimulatedCall call, Attempt attempt) {
@@ -272,6 +288,7 @@ final class SimulatedFleet extends SimulatedClock {
                 respond(job, new Outcome.Refused(Refusal.DRAINING, "draining"));
             } else if (state == State.UP) {
                 job.nextReport = now + WATCHDOG_INTERVAL;
+                job.acceptedAt = now;
                 queue.add(job);
                 startJobs();
             }
@@ -281,12 +298,14 @@ final class SimulatedFleet extends SimulatedClock {
             while (isWorking() && running.size() < slots && !queue.isEmpty()) {
                 Job job = queue.remove();
                 running.add(job);
+                job.startedAt = now;
                 job.call.startedOn.add(this);
                 job.call.waitingSince = null;
                 boolean throwsAtOnce =
                         job.call.duration == BAD_INPUT || (throwingShare > 0 && random.nextDouble() < throwingShare);
                 after(throwsAtOnce ? 0 : (long) (job.call.duration * slowness), () -> {
                     if (isWorking() && running.contains(job)) {
+                        counter.record(times(job), throwsAtOnce ? THREW : result, now);
                         respond(job, throwsAtOnce ? THREW : result);
                         stop(job);
                     }
@@ -339,6 +358,7 @@ final class SimulatedFleet extends SimulatedClock {
         Duration remainingTime;
 
         final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
+        final NodeHealth health;
         private final Node self;
         private final CallEnvironment environment;
         private final CallQueues queues;
@@ -349,7 +369,7 @@ final class SimulatedFleet extends SimulatedClock {
         private Caller(String id) {
             self = aNode(id, id + "-a").acceptsTasks(false).build();
             view = currentView();
-            NodeHealth health = new NodeHealth(
+            health = new NodeHealth(
                     FAILURE_SETTINGS,
                     new NodeBreakers(breakers, FAILURE_SETTINGS, () -> now, Clock.systemUTC()),
                     () -> view,
@@ -365,7 +385,9 @@ final class SimulatedFleet extends SimulatedClock {
             queues = new CallQueues(health, () -> now);
             environment = new CallEnvironment(
                     () -> view,
-                    (which, key, nodes) -> Optional.of(nodes.get(random.nextInt(nodes.size()))),
+                    new AvoidingChooser(
+                            (which, key, nodes) -> Optional.of(nodes.get(random.nextInt(nodes.size()))),
+                            (which, node) -> health.isAvoided(node)),
                     new Verdict(() -> view, health, () -> now),
                     MasterWaitPolicy.ELECTED,
                     new MissingMasters(Duration.ofNanos(ELECTION_WAIT)),
@@ -442,6 +464,9 @@ final class SimulatedFleet extends SimulatedClock {
         public void healthChanged(Node node, NodeCondition before, NodeCondition after) {
             alarms.putIfAbsent(node.id(), after);
         }
+
+        @Override
+        public void slownessChanged(Node node, @Nullable String reason) {}
 
         @Override
         public void panicChanged(boolean panic, int sick, int living) {}

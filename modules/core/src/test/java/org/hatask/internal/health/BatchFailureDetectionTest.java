@@ -96,9 +96,12 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void anEarlierTimeoutOnAHealthyNodeDoesNotExcuseANodeThatKeepsTimingOut() {
+    void aTimeoutOnAFewOtherNodesDoesNotExcuseANodeThatKeepsTimingOut() {
+        HealthFixture fixture = new HealthFixture(4);
         fixture.call("n3", HealthFixture.BRIEF, Duration.ofMillis(600), TIMED_OUT);
-        fixture.advanceSeconds(11).call("n3", HealthFixture.BRIEF, Duration.ofMillis(10), SUCCEEDED);
+        List.of("n1", "n3", "n4")
+                .forEach(id -> fixture.call(id, HealthFixture.BRIEF, Duration.ofMillis(10), SUCCEEDED));
+        fixture.advanceSeconds(1);
 
         for (int i = 0; i < 10; i++) {
             fixture.call("n2", HealthFixture.BRIEF, Duration.ofMillis(600), TIMED_OUT);
@@ -140,9 +143,10 @@ class BatchFailureDetectionTest {
 
         // The backoff is over, but no dial has succeeded yet.
         fixture.unreachable.remove("n2");
+        fixture.silent.add("n2");
         assertThat(fixture.advanceSeconds(1).status("n2").name()).isEqualTo("UNREACHABLE");
 
-        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of()));
+        fixture.silent.clear();
         assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
     }
 }

@@ -38,52 +38,11 @@ class CircuitBreakerPitfallsTest {
     }
 
     @Test
-    void fastFailuresAndSlowSuccessesCountTowardsOneFailureRate() {
-        for (int i = 0; i < 5; i++) {
-            fixture.call("n2", QUOTE, Duration.ofMillis(1), BROKE);
-            fixture.call("n2", QUOTE, SLOW, SUCCEEDED);
-        }
+    void aResponseIsGoodHoweverLongItTakesAndWhateverItIs() {
+        fixture.calls(50, "n2", SLOW, SUCCEEDED);
+        fixture.calls(50, "n3", SLOW, BUSINESS_ERROR);
 
-        assertThat(fixture.status("n2")).isEqualTo(SICK);
-        assertThat(fixture.reason("n2")).contains("10 of 10").contains("(5 too slow, 5 without a response)");
-    }
-
-    @Test
-    void aCallThatWasSlowInFlightCountsOnce() {
-        List<AttemptPermit> trials = new ArrayList<>();
-        for (int i = 0; i < 9; i++) {
-            trials.add(fixture.startAttempt("n2", QUOTE));
-        }
-        fixture.advanceSeconds(2).advanceSeconds(2);
-        trials.forEach(trial -> trial.complete(SUCCEEDED, fixture.nanos));
-        trials.forEach(trial -> trial.complete(TIMED_OUT, fixture.nanos));
-        assertThat(fixture.advance(Duration.ZERO).status("n2")).as("nine calls").isEqualTo(UP);
-
-        fixture.calls(1, "n2", SLOW, SUCCEEDED);
-
-        assertThat(fixture.status("n2")).as("ten calls").isEqualTo(SICK);
-    }
-
-    @Test
-    void everyTaskIsMeasuredByItsOwnThreshold() {
-        for (int i = 0; i < 20; i++) {
-            fixture.call("n2", BATCH, Duration.ofMinutes(4), SUCCEEDED);
-            fixture.call("n3", BATCH, Duration.ofMillis(5 * 60_000 + 1), SUCCEEDED);
-            fixture.advanceSeconds(0);
-        }
-        assertThat(fixture.status("n2")).isEqualTo(UP);
-        // Only the calls of the last minute count.
-        assertThat(fixture.status("n3")).isEqualTo(UP);
-
-        HealthFixture wide = new HealthFixture(
-                3, new FailureSettings(80, Duration.ofHours(1), 5, Duration.ofSeconds(30), Duration.ofMinutes(5), 50));
-        for (int i = 0; i < 5; i++) {
-            wide.call("n2", BATCH, Duration.ofMinutes(2), SUCCEEDED);
-            wide.call("n3", BATCH, Duration.ofMillis(5 * 60_000 + 1), SUCCEEDED);
-        }
-        assertThat(wide.status("n2")).isEqualTo(UP);
-        assertThat(wide.status("n3")).isEqualTo(SICK);
-        assertThat(wide.reason("n3")).contains("5 too slow");
+        assertThat(fixture.advance(Duration.ZERO).changes).isEmpty();
     }
 
     @Test
@@ -106,19 +65,20 @@ class CircuitBreakerPitfallsTest {
     }
 
     @Test
-    void probesThatHangEndTheProbing() {
+    void probesThatTimeOutEndTheProbing() {
         fixture.makeSick("n2");
         fixture.advanceSeconds(31);
-        for (int i = 0; i < 5; i++) {
-            assertThat(fixture.startAttempt("n2", QUOTE)).isNotNull();
-        }
+        List<AttemptPermit> probes = Stream.generate(() -> fixture.startAttempt("n2", HealthFixture.BRIEF))
+                .limit(5)
+                .toList();
         assertThat(fixture.startAttempt("n2", QUOTE)).as("a sixth probe").isNull();
         assertThat(fixture.admittedIds()).as("while all probes are under way").doesNotContain("n2");
 
         fixture.advance(SLOW);
+        probes.forEach(probe -> probe.complete(TIMED_OUT, fixture.nanos));
 
         assertThat(fixture.status("n2")).isEqualTo(SICK);
-        assertThat(fixture.reason("n2")).isEqualTo("5 of 5 probes were bad (5 too slow, 0 without a response)");
+        assertThat(fixture.reason("n2")).isEqualTo("5 of 5 probes were lost or have timed out");
     }
 
     @Test
@@ -176,15 +136,6 @@ class CircuitBreakerPitfallsTest {
             assertThat(trial).isNotNull();
             trial.abandon();
         }
-    }
-
-    @Test
-    void errorsOfTheTaskCountByTheirDurationOnly() {
-        fixture.calls(50, "n2", Duration.ofMillis(10), BUSINESS_ERROR);
-        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
-
-        fixture.calls(10, "n3", SLOW, BUSINESS_ERROR);
-        assertThat(fixture.status("n3")).isEqualTo(SICK);
     }
 
     @Test

@@ -2,17 +2,15 @@ package org.hatask.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToDoubleBiFunction;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.hatask.HaTask;
 import org.hatask.Limit;
 import org.hatask.Role;
@@ -20,8 +18,8 @@ import org.hatask.TaskKey;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
-import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -30,7 +28,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class GeneratedDetectionTest {
 
-    private static final int TICK_MILLIS = 250;
     private static final int HANG_FACTOR = 100_000;
 
     @SuppressWarnings("unused")
@@ -87,93 +84,96 @@ class GeneratedDetectionTest {
 
     private static final List<String> WITH_SLOTS = List.of("future", "oneSlot", "fourSlots");
 
-    private record RunningCall(AttemptPermit permit, long end) {}
-
-    private final Queue<RunningCall> running = new PriorityQueue<>(Comparator.comparingLong(RunningCall::end));
     private final List<Load> mix = new ArrayList<>();
     private HealthFixture fixture;
+    private Traffic traffic;
     private Random random;
 
-    static LongStream seeds() {
-        return LongStream.range(0, Long.getLong("detection.seeds", 3));
+    /** Only every fourth seed also runs on 30 nodes, because that takes seconds. */
+    static Stream<Arguments> seeds() {
+        return LongStream.range(0, Long.getLong("detection.seeds", 3))
+                .boxed()
+                .flatMap(seed -> (seed % 4 == 2 ? Stream.of(2, 3, 30) : Stream.of(2, 3))
+                        .map(nodes -> Arguments.of(seed, nodes)));
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aNodeThatBecomesTenTimesSlowerIsFoundAndNoOther(long seed) {
-        checkBadNode(seed, 10);
+    void aNodeThatBecomesTenTimesSlowerIsFoundAndNoOther(long seed, int nodes) {
+        checkBadNode(seed, nodes, 10);
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aNodeThatHangsIsFoundAndNoOther(long seed) {
-        checkBadNode(seed, HANG_FACTOR);
+    void aNodeThatHangsIsFoundAndNoOther(long seed, int nodes) {
+        checkBadNode(seed, nodes, HANG_FACTOR);
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aTaskThatHangsOnAllNodesMakesNoNodeSick(long seed) {
-        startHealthyMix(seed);
+    void aTaskThatHangsOnAllNodesMakesNoNodeSick(long seed, int nodes) {
+        startHealthyMix(seed, nodes);
         Load hanging = mix.get(0);
 
         run(120, (load, node) -> load.equals(hanging) ? HANG_FACTOR : 1);
 
-        assertThat(fixture.changes).as("%s", mix).isEmpty();
+        assertNoAlarm();
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aWeakNodeKeepsItsWorkInRepeatedFanOuts(long seed) {
-        SlotSimulation simulation = withSlots(seed, WITH_SLOTS);
-        String weak = oneOf(ids());
+    void aWeakNodeKeepsItsWorkInRepeatedFanOuts(long seed, int nodes) {
+        SlotSimulation simulation = withSlots(seed, nodes, WITH_SLOTS);
+        String weak = oneOf(fixture.ids());
         int millis = oneOf(List.of(300, 1000, 3000));
         int factor = oneOf(List.of(3, 4, 10));
         int rounds = oneOf(List.of(4, 5, 12));
         simulation.millis = node -> around(millis) * (node.equals(weak) ? factor : 1);
 
         for (int i = 0; i < 10; i++) {
-            simulation.fanOut(rounds * ids().size() * simulation.slots);
+            simulation.fanOut(rounds * fixture.ids().size() * simulation.slots);
         }
 
-        assertThat(fixture.changes).isEmpty();
+        assertNoAlarm();
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void fanOutsOfCallsOfFortySecondsMakeNoNodeSick(long seed) {
-        SlotSimulation simulation = withSlots(seed, WITH_SLOTS);
+    void fanOutsOfCallsOfFortySecondsMakeNoNodeSick(long seed, int nodes) {
+        SlotSimulation simulation = withSlots(seed, nodes, WITH_SLOTS);
         // A single node has no comparison.
-        fixture.members = fixture.members.subList(0, oneOf(List.of(1, ids().size())));
+        fixture.members =
+                fixture.members.subList(0, oneOf(List.of(1, fixture.ids().size())));
         simulation.millis = node -> around(40_000);
 
         for (int i = 0; i < 4; i++) {
-            simulation.fanOut(oneOf(List.of(1, 1, 5)) * ids().size() * simulation.slots + 1);
+            simulation.fanOut(oneOf(List.of(1, 1, 5)) * fixture.ids().size() * simulation.slots + 1);
         }
 
-        assertThat(fixture.changes).isEmpty();
+        assertNoAlarm();
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aNodeWithSlotsThatBecomesTenTimesSlowerUnderANormalLoadIsFoundAndNoOther(long seed) {
-        SlotSimulation simulation = withSlots(seed, List.of("future", "oneSlot", "fourSlots", "shortTimeout"));
+    void aNodeWithSlotsThatBecomesTenTimesSlowerUnderANormalLoadIsFoundAndNoOther(long seed, int nodes) {
+        SlotSimulation simulation = withSlots(seed, nodes, List.of("future", "oneSlot", "fourSlots", "shortTimeout"));
         // Even one slow slot must finish ten calls a minute.
         int millis = oneOf(List.of(150, 300)) * (simulation.slots < 4 ? 1 : 3);
         double rate = rateFor(0.2, simulation, millis);
-        String bad = oneOf(ids());
+        String bad = oneOf(fixture.ids());
         simulation.millis = node -> around(millis);
         simulation.load(70, rate, random);
 
         simulation.millis = node -> around(millis) * (node.equals(bad) ? 10 : 1);
         simulation.load(120, rate, random);
 
-        assertThat(fixture.changes).startsWith(bad + " UP -> SICK").allMatch(change -> change.startsWith(bad));
+        assertThat(fixture.everSlow).containsExactly(bad);
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void oneLongCallInTheOnlySlotMakesNoNodeSick(long seed) {
-        SlotSimulation simulation = withSlots(seed, List.of("oneSlot"));
+    void oneLongCallInTheOnlySlotMakesNoNodeSick(long seed, int nodes) {
+        SlotSimulation simulation = withSlots(seed, nodes, List.of("oneSlot"));
         double rate = rateFor(oneOf(List.of(0.2, 0.9)), simulation, 2000);
         simulation.millis = node -> around(2000);
         simulation.load(70, rate, random);
@@ -182,30 +182,33 @@ class GeneratedDetectionTest {
         simulation.millis = node -> longCalls.isEmpty() ? around(2000) : longCalls.remove();
         simulation.load(180, rate, random);
 
-        assertThat(fixture.changes).isEmpty();
+        assertNoAlarm();
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aNodeWhoseCallsTimeOutInAllSlotsIsFoundUnderAnyLoadAndNoOther(long seed) {
-        SlotSimulation simulation = withSlots(seed, List.of("shortTimeout", "longerTimeout", "longTimeout"));
+    void aNodeWhoseCallsTimeOutInAllSlotsGetsFewCallsAndNoOtherNodeIsBlamed(long seed, int nodes) {
+        SlotSimulation simulation = withSlots(seed, nodes, List.of("shortTimeout", "longerTimeout", "longTimeout"));
         int millis = oneOf(List.of(300, 2000));
         double rate = rateFor(oneOf(List.of(0.2, 0.9, 1.1)), simulation, millis);
-        String bad = oneOf(ids());
+        String bad = oneOf(fixture.ids());
         simulation.millis = node -> around(millis);
         simulation.load(70, rate, random);
-        assertThat(fixture.changes).isEmpty();
+        assertNoAlarm();
 
         simulation.millis = node -> around(millis) * (node.equals(bad) ? HANG_FACTOR : 1);
+        simulation.started.clear();
         simulation.load(120, rate, random);
 
-        assertThat(fixture.changes).startsWith(bad + " UP -> SICK").allMatch(change -> change.startsWith(bad));
+        assertThat(simulation.started.get(bad)).isLessThan(simulation.started.get(bad.equals("n1") ? "n2" : "n1"));
+        assertThat(fixture.changes).allMatch(change -> change.startsWith(bad + " "));
+        assertThat(fixture.everSlow).allMatch(bad::equals);
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aTaskThatHangsInAllSlotsOfAllNodesMakesNoNodeSick(long seed) {
-        SlotSimulation simulation = withSlots(seed, WITH_SLOTS);
+    void aTaskThatHangsInAllSlotsOfAllNodesMakesNoNodeSick(long seed, int nodes) {
+        SlotSimulation simulation = withSlots(seed, nodes, WITH_SLOTS);
         double rate = rateFor(oneOf(List.of(0.3, 1.1)), simulation, 1000);
         simulation.millis = node -> around(1000);
         simulation.load(70, rate, random);
@@ -213,33 +216,37 @@ class GeneratedDetectionTest {
         simulation.millis = node -> 1000.0 * HANG_FACTOR;
         simulation.load(120, rate, random);
 
-        assertThat(fixture.changes).isEmpty();
+        assertNoAlarm();
     }
 
-    private SlotSimulation withSlots(long seed, List<String> methods) {
+    private SlotSimulation withSlots(long seed, int nodes, List<String> methods) {
         random = new Random(new Random(seed).nextLong());
-        fixture = new HealthFixture(2 + random.nextInt(3));
+        fixture = new HealthFixture(nodes);
         return new SlotSimulation(fixture, Tasks.of(Desk.class, methods.get((int) (seed % methods.size()))));
     }
 
     /** Returns the calls per second that keep this share of all slots busy. */
     private double rateFor(double share, SlotSimulation simulation, int millis) {
-        return share * ids().size() * simulation.slots * 1000 / millis;
+        return share * fixture.ids().size() * simulation.slots * 1000 / millis;
     }
 
     private double around(int millis) {
         return millis * (0.8 + 0.4 * random.nextDouble());
     }
 
-    private void checkBadNode(long seed, int factor) {
-        startHealthyMix(seed);
-        String bad = oneOf(ids());
+    private void checkBadNode(long seed, int nodes, int factor) {
+        startHealthyMix(seed, nodes);
+        String bad = oneOf(fixture.ids());
 
         run(120, (load, node) -> node.equals(bad) ? factor : 1);
-
-        assertThat(fixture.changes).as("%s in %s", bad, mix).allMatch(change -> change.startsWith(bad));
         if (canJudge(bad, factor)) {
-            assertThat(fixture.changes).as("%s in %s", bad, mix).startsWith(bad + " UP -> SICK");
+            assertThat(fixture.everSlow).as("%s in %s", bad, mix).contains(bad);
+        }
+
+        run(120, (load, node) -> node.equals(bad) ? factor : 1);
+        assertThat(fixture.everSlow).as("%s in %s", bad, mix).allMatch(bad::equals);
+        if (canJudge(bad, factor)) {
+            assertThat(fixture.everReported).as("%s in %s", bad, mix).containsExactly(bad);
         }
     }
 
@@ -263,10 +270,11 @@ class GeneratedDetectionTest {
         return slow > 9 * quick;
     }
 
-    private void startHealthyMix(long seed) {
+    private void startHealthyMix(long seed, int nodes) {
         random = new Random(new Random(seed).nextLong());
-        fixture = new HealthFixture(2 + random.nextInt(3));
-        List<String> all = ids();
+        fixture = new HealthFixture(nodes);
+        traffic = new Traffic(fixture, random);
+        List<String> all = fixture.ids();
         addLoad("any", all, 1);
         addLoad("other", all, 0.3);
         addLoad("worker", all.subList(1, all.size()), 0.5);
@@ -276,7 +284,7 @@ class GeneratedDetectionTest {
 
         run(70, (load, node) -> 1);
 
-        assertThat(fixture.changes).as("%s", mix).isEmpty();
+        assertNoAlarm();
     }
 
     private void addLoad(String method, List<String> nodes, double chance) {
@@ -288,36 +296,24 @@ class GeneratedDetectionTest {
 
     /** @param factor returns how many times longer than usual the calls of a load take on a node */
     private void run(int seconds, ToDoubleBiFunction<Load, String> factor) {
-        for (int tick = 0; tick < seconds * 1000 / TICK_MILLIS; tick++) {
+        for (long left = Traffic.ticksIn(seconds); left > 0; left--) {
             for (Load load : mix) {
-                for (String node : load.nodes()) {
-                    if (random.nextDouble() < load.callsPerSecondAndNode() * TICK_MILLIS / 1000) {
-                        call(
-                                load,
-                                node,
-                                load.millis() * (1 + 2 * random.nextDouble()) * factor.applyAsDouble(load, node));
+                List<Node> nodes = load.nodes().stream().map(fixture::node).toList();
+                for (int i = 0; i < nodes.size(); i++) {
+                    if (random.nextDouble() < load.callsPerSecondAndNode() / Traffic.ticksIn(1)) {
+                        double millis = load.millis() * (1 + 2 * random.nextDouble());
+                        traffic.dispatch(load.task(), nodes, node -> millis * factor.applyAsDouble(load, node));
                     }
                 }
             }
-            while (!running.isEmpty() && running.peek().end() <= fixture.nanos + TICK_MILLIS * 1_000_000L) {
-                RunningCall call = running.remove();
-                call.permit().complete(HealthFixture.SUCCEEDED, call.end());
-            }
-            fixture.advance(Duration.ofMillis(TICK_MILLIS));
+            traffic.tick();
         }
     }
 
-    private void call(Load load, String node, double millis) {
-        boolean hasNoChoice = load.nodes().size() == 1;
-        AttemptPermit permit = fixture.health.startAttempt(
-                fixture.node(node), fixture.attempt(load.task()), null, hasNoChoice, fixture.nanos);
-        if (permit != null) {
-            running.add(new RunningCall(permit, fixture.nanos + (long) (millis * 1_000_000)));
-        }
-    }
-
-    private List<String> ids() {
-        return fixture.members.stream().map(Node::id).toList();
+    /** Allows that chance moves calls for a moment. */
+    private void assertNoAlarm() {
+        assertThat(fixture.changes).as("%s", mix).isEmpty();
+        assertThat(fixture.everReported).as("%s", mix).isEmpty();
     }
 
     private <T> T oneOf(List<T> values) {

@@ -10,9 +10,11 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.Balance;
 import org.hatask.HaTask;
@@ -24,11 +26,13 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.hatask.internal.supervision.IdleSleep;
+import org.jspecify.annotations.Nullable;
 
-/** Runs the failure detection of node n1 on a clock that the test advances. */
+/** Runs the failure detection of node n1 on a clock that the test advances. Each node counts the calls that it gets. */
 final class HealthFixture implements HealthListener {
 
     static final Outcome SUCCEEDED = new Outcome.Succeeded("x");
@@ -67,8 +71,22 @@ final class HealthFixture implements HealthListener {
     static final TaskDefinition BRIEF = Tasks.of(SampleTasks.class, "brief");
 
     final Set<String> unreachable = new HashSet<>();
-    final Map<String, HealthReport> reports = new HashMap<>();
+
+    /** The ids of the nodes that are reachable, but have sent no heartbeat. */
+    final Set<String> silent = new HashSet<>();
+
+    /** The tasks that the heartbeats list, by node id. */
+    final Map<String, List<String>> overloaded = new HashMap<>();
+
+    final Map<String, List<String>> full = new HashMap<>();
+
+    /** The changes of the circuit breakers. */
     final List<String> changes = new ArrayList<>();
+
+    /** The ids of all nodes that have been slow, and of those that the status has reported. */
+    final Set<String> everSlow = new TreeSet<>();
+
+    final Set<String> everReported = new TreeSet<>();
     final CircuitBreakerRegistry registry;
     final NodeHealth health;
     List<Node> members;
@@ -78,6 +96,52 @@ final class HealthFixture implements HealthListener {
     final IdleSleep idleSleep = new IdleSleep(() -> nanos, Duration.ZERO);
     private Runnable meanwhile = () -> {};
     private int tasks;
+    private final Duration window;
+
+    /** By incarnation. */
+    private final Map<String, Executor> executors = new HashMap<>();
+
+    private final class Executor {
+
+        final Set<ExecutedCall> calls = new LinkedHashSet<>();
+        final CallCounter counter = new CallCounter(
+                window, () -> calls.stream().map(call -> call.timesAt(nanos)).toList(), nanos);
+    }
+
+    /** Passes the outcome of a call to its node's counter, and then to the caller's permit. */
+    private final class ExecutedCall implements AttemptPermit {
+
+        private final long start = nanos;
+        private final Executor executor;
+        private final TaskDefinition task;
+        private final AttemptPermit permit;
+
+        ExecutedCall(Executor executor, TaskDefinition task, AttemptPermit permit) {
+            this.executor = executor;
+            this.task = task;
+            this.permit = permit;
+            executor.calls.add(this);
+        }
+
+        OpenAttempt timesAt(long now) {
+            Duration time = Duration.ofNanos(now - start);
+            return new OpenAttempt(task, task.direct().timeout(), time, time);
+        }
+
+        @Override
+        public void complete(Outcome outcome, long now) {
+            if (executor.calls.remove(this)) {
+                executor.counter.record(timesAt(now), outcome, now);
+            }
+            permit.complete(outcome, now);
+        }
+
+        @Override
+        public void abandon() {
+            executor.calls.remove(this);
+            permit.abandon();
+        }
+    }
 
     HealthFixture(int nodes) {
         this(nodes, DEFAULTS);
@@ -89,6 +153,7 @@ final class HealthFixture implements HealthListener {
 
     HealthFixture(int nodes, FailureSettings settings, CircuitBreakerRegistry registry) {
         this.registry = registry;
+        this.window = settings.window();
         members = new ArrayList<>();
         for (int i = 1; i <= nodes; i++) {
             members.add(node("n" + i, "a"));
@@ -98,12 +163,28 @@ final class HealthFixture implements HealthListener {
                 new NodeBreakers(registry, settings, () -> nanos, Clock.fixed(Instant.EPOCH, ZoneOffset.UTC)),
                 this::view,
                 node -> !unreachable.contains(node.id()),
-                reports::values,
+                this::heartbeats,
                 this,
                 () -> nanos,
                 Clock.fixed(Instant.EPOCH, ZoneOffset.UTC),
                 idleSleep);
         health.tick();
+    }
+
+    private Executor executor(Node node) {
+        return executors.computeIfAbsent(node.incarnation(), incarnation -> new Executor());
+    }
+
+    private List<HealthReport> heartbeats() {
+        return members.stream()
+                .filter(node -> !unreachable.contains(node.id()) && !silent.contains(node.id()))
+                .map(node -> new HealthReport(
+                        node.id(),
+                        node.incarnation(),
+                        overloaded.getOrDefault(node.id(), List.of()),
+                        full.getOrDefault(node.id(), List.of()),
+                        executor(node).counter.counts(nanos)))
+                .toList();
     }
 
     /** Runs the action once at the next read of the cluster view, which precedes the publishing of changes. Simulates another thread. */
@@ -149,6 +230,7 @@ final class HealthFixture implements HealthListener {
     HealthFixture advance(Duration time) {
         nanos += time.toNanos();
         health.tick();
+        everReported.addAll(health.faultyNodes());
         return this;
     }
 
@@ -163,7 +245,12 @@ final class HealthFixture implements HealthListener {
 
     /** Starts an attempt. Returns null if the node is not admitted. */
     AttemptPermit startAttempt(String id, TaskDefinition task) {
-        return health.startAttempt(node(id), attempt(task), null, false, nanos);
+        return execute(node(id), task, health.startAttempt(node(id), attempt(task), null, false, nanos));
+    }
+
+    /** Starts the method of an attempt on its node, unless the permit is null. */
+    AttemptPermit execute(Node node, TaskDefinition task, @Nullable AttemptPermit permit) {
+        return permit == null ? null : new ExecutedCall(executor(node), task, permit);
     }
 
     /** Simulates a call of the given duration, without a timer tick during the call. */
@@ -199,6 +286,20 @@ final class HealthFixture implements HealthListener {
     /** Returns the ids of the nodes that may get the next call. */
     List<String> admittedIds() {
         return health.admitNodes(members).stream().map(Node::id).toList();
+    }
+
+    /** Returns the ids of the nodes that calls avoid. */
+    List<String> avoidedIds() {
+        return members.stream().filter(health::isAvoided).map(Node::id).toList();
+    }
+
+    List<String> ids() {
+        return members.stream().map(Node::id).toList();
+    }
+
+    @Override
+    public void slownessChanged(Node node, @Nullable String reason) {
+        everSlow.add(node.id());
     }
 
     @Override

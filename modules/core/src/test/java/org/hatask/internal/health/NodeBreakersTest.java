@@ -152,7 +152,7 @@ class NodeBreakersTest {
 
         other.calls(4, "n2", Duration.ZERO, BROKE);
         assertThat(other.status("n2")).isEqualTo(SICK);
-        assertThat(other.reason("n2")).startsWith("4 of 4 recent calls were bad");
+        assertThat(other.reason("n2")).startsWith("4 of 4 recent calls were lost");
         other.advanceSeconds(6);
         assertThat(other.status("n2")).isEqualTo(SICK);
         other.advanceSeconds(2);

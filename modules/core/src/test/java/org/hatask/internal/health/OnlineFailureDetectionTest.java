@@ -12,19 +12,14 @@ import static org.hatask.internal.health.HealthFixture.TIMED_OUT;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
-import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests this requirement with a set {@code slowAfter} and exact timing: "An online system answers within 500 ms on average; a server is
@@ -37,41 +32,58 @@ class OnlineFailureDetectionTest {
     private final HealthFixture fixture = new HealthFixture(3);
 
     @Test
-    void aNodeBecomesSickAsSoonAsEightyPercentOfTheCallsInAMinuteWereSlow() {
-        // One call per second. The calls are fast for one minute, and then take two seconds.
-        Deque<AttemptPermit> slow = new ArrayDeque<>();
-        for (int second = 1; second <= 60 + 48; second++) {
-            assertThat(fixture.status("n2")).as("before second %d", second).isEqualTo(UP);
-            if (second <= 60) {
-                fixture.nanos += 500_000_000;
-                fixture.call("n2", QUOTE, USUAL, SUCCEEDED);
-            } else {
-                fixture.nanos += 1_000_000_000;
-                slow.remove().complete(SUCCEEDED, fixture.nanos);
-            }
-            fixture.advance(Duration.ZERO);
-            if (second > 58 && second <= 106) {
-                slow.add(fixture.startAttempt("n2", QUOTE));
-            }
-        }
+    void aNodeIsSlowAsSoonAsEightyPercentOfItsCallsInAMinuteWereSlow() {
+        fixture.calls(2, "n2", USUAL, SUCCEEDED);
+        fixture.calls(1, "n2", Duration.ofSeconds(1), SUCCEEDED);
+        fixture.calls(11, "n2", Duration.ofMillis(1001), SUCCEEDED);
+        assertThat(fixture.advanceSeconds(1).avoidedIds()).as("11 of 14").isEmpty();
 
-        assertThat(fixture.status("n2")).as("48 of 60").isEqualTo(SICK);
-        assertThat(fixture.reason("n2"))
-                .isEqualTo("48 of 60 calls within 1m were bad (48 too slow, 0 without a response)");
-        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
+        fixture.calls(1, "n2", Duration.ofSeconds(2), SUCCEEDED);
+
+        assertThat(fixture.advanceSeconds(1).avoidedIds()).containsExactly("n2");
+        assertThat(fixture.health.slowness(fixture.node("n2")).reason())
+                .isEqualTo("12 of its 15 calls within 1m were slow; task bean.quote exceeds its slowAfter");
+        assertThat(fixture.admittedIds()).contains("n2");
+        assertThat(fixture.everReported).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aSlowNodeIsBlamedOnlyWhenItsBreakerOpensAgain(boolean getsProbes) {
-        fixture.calls(10, "n2", Duration.ofSeconds(2), SUCCEEDED);
-        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
-        assertThat(fixture.health.faultyNodes()).isEmpty();
+    @Test
+    void aNodeThatStaysSlowIsReportedAfterTwoWindowsAndUntilOneWindowAfterItsEnd() {
+        Traffic traffic = new Traffic(fixture);
 
-        fixture.advanceSeconds(31).advanceSeconds(getsProbes ? 0 : 600);
-        fixture.calls(getsProbes ? 5 : 10, "n2", Duration.ofSeconds(2), SUCCEEDED);
-
+        traffic.load(120, QUOTE, 3, node -> node.equals("n2") ? 2000 : 500);
+        assertThat(fixture.everReported).isEmpty();
+        traffic.load(20, QUOTE, 3, node -> node.equals("n2") ? 2000 : 500);
         assertThat(fixture.health.faultyNodes()).containsExactly("n2");
+
+        traffic.load(70, QUOTE, 3, node -> 500);
+        assertThat(fixture.avoidedIds()).isEmpty();
+        assertThat(fixture.health.faultyNodes()).containsExactly("n2");
+        traffic.load(60, QUOTE, 3, node -> 500);
+        assertThat(fixture.health.faultyNodes()).isEmpty();
+    }
+
+    @Test
+    void ifMostNodesAreSlowNoneIsAvoidedAndThePanicFollowsAfterTwoWindows() {
+        Traffic traffic = new Traffic(fixture);
+
+        traffic.load(100, QUOTE, 3, node -> node.equals("n1") ? 500 : 2000);
+        assertThat(fixture.avoidedIds()).isEmpty();
+        assertThat(fixture.panic).isFalse();
+
+        traffic.load(40, QUOTE, 3, node -> node.equals("n1") ? 500 : 2000);
+        assertThat(fixture.panic).isTrue();
+    }
+
+    @Test
+    void aSlowNodeIsNotAvoidedIfASickOneHasUsedUpTheMaximumShare() {
+        fixture.calls(10, "n3", Duration.ofSeconds(2), SUCCEEDED);
+        assertThat(fixture.advanceSeconds(1).avoidedIds()).containsExactly("n3");
+
+        fixture.makeSick("n2");
+
+        assertThat(fixture.avoidedIds()).doesNotContain("n3");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
     }
 
     @Test
@@ -88,90 +100,31 @@ class OnlineFailureDetectionTest {
     }
 
     @Test
-    void fewerSlowCallsThanTheMinimumDoNotMakeANodeSick() {
+    void fewerSlowCallsThanTheMinimumDoNotMakeANodeSlow() {
         fixture.calls(9, "n2", Duration.ofMillis(1001), SUCCEEDED);
-        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+        assertThat(fixture.advanceSeconds(1).avoidedIds()).isEmpty();
 
         fixture.calls(1, "n2", Duration.ofMillis(1001), SUCCEEDED);
 
-        assertThat(fixture.status("n2")).isEqualTo(SICK);
-    }
-
-    private void reportOverload(String... ids) {
-        for (String id : ids) {
-            fixture.reports.put(
-                    id, new HealthReport(id, fixture.node(id).incarnation(), List.of(QUOTE.name()), List.of()));
-        }
-    }
-
-    private List<AttemptPermit> tenCallsToN2() {
-        return Stream.generate(() -> fixture.startAttempt("n2", QUOTE))
-                .limit(10)
-                .toList();
+        assertThat(fixture.advanceSeconds(1).avoidedIds()).containsExactly("n2");
     }
 
     @Test
-    void timeInAQueueIsNotSlownessWhileNoNodeHasRoom() {
-        reportOverload("n1", "n2", "n3");
-        List<AttemptPermit> calls = tenCallsToN2();
-        fixture.advanceSeconds(20);
-        assertThat(fixture.health.overload(fixture.node("n2"))).isNotNull();
-
-        fixture.reports.clear();
-        fixture.advance(USUAL);
-        calls.forEach(call -> call.complete(SUCCEEDED, fixture.nanos));
-
-        assertThat(fixture.advance(Duration.ZERO).changes).isEmpty();
-        assertThat(fixture.health.overload(fixture.node("n2"))).isNull();
-    }
-
-    @Test
-    void roomThatAppearsLaterDoesNotMakeTheQueuedCallsSlow() {
-        reportOverload("n1", "n2", "n3");
-        tenCallsToN2();
-        fixture.advanceSeconds(2);
-
-        fixture.restart("n3");
-        fixture.reports.remove("n3");
-
-        assertThat(fixture.advanceSeconds(40).status("n2")).isEqualTo(UP);
-    }
-
-    @Test
-    void aFullNodeLosesItsShareToNodesWithRoom() {
-        reportOverload("n2");
-        tenCallsToN2();
-
-        assertThat(fixture.advanceSeconds(2).admittedIds()).containsExactly("n1", "n3");
-    }
-
-    @Test
-    void anOverloadNamesTheTaskThatWaitsNow() {
-        reportOverload("n1", "n2", "n3");
-        List<AttemptPermit> calls = tenCallsToN2();
+    void anOverloadNamesTheTaskThatWaitsNowAndEndsWithTheWait() {
         TaskDefinition next = Tasks.of(HealthFixture.SampleTasks.class, "byKey");
+        fixture.startAttempt("n2", QUOTE);
         fixture.startAttempt("n2", next);
-        fixture.advanceSeconds(2);
+        fixture.overloaded.put("n2", List.of(QUOTE.name()));
+        assertThat(fixture.advanceSeconds(2).health.overload(fixture.node("n2")).reason())
+                .contains(QUOTE.name());
 
-        calls.forEach(AttemptPermit::abandon);
-        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(next.name()), List.of()));
-
+        fixture.overloaded.put("n2", List.of(next.name()));
         assertThat(fixture.advanceSeconds(1).health.overload(fixture.node("n2")).reason())
                 .contains(next.name());
-    }
 
-    @Test
-    void theQueueOfAHotKeyIsNotSlownessAlthoughOtherNodesHaveRoom() {
-        TaskDefinition task = Tasks.of(HealthFixture.SampleTasks.class, "byKey");
-        for (int i = 0; i < 600; i++) {
-            fixture.startAttempt("n2", task);
-        }
-        // The heartbeat with the report arrives after the calls have become slow.
-        fixture.advanceSeconds(2);
-        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(task.name()), List.of()));
-
-        assertThat(fixture.advanceSeconds(20).changes).isEmpty();
-        assertThat(fixture.health.overload(fixture.node("n2"))).isNotNull();
+        fixture.overloaded.clear();
+        assertThat(fixture.advanceSeconds(1).health.overload(fixture.node("n2")))
+                .isNull();
     }
 
     @Test
@@ -198,14 +151,7 @@ class OnlineFailureDetectionTest {
 
         simulation.fanOut(200);
 
-        assertThat(fixture.changes).containsExactly("n2 UP -> SICK");
-    }
-
-    @Test
-    void aCallOfExactlyOneSecondIsNotSlow() {
-        fixture.calls(20, "n2", Duration.ofSeconds(1), SUCCEEDED);
-
-        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+        assertThat(fixture.everSlow).containsExactly("n2");
     }
 
     @Test
@@ -219,15 +165,15 @@ class OnlineFailureDetectionTest {
     }
 
     @Test
-    void hangingCallsMakeANodeSickAfterOneSecond() {
+    void hangingCallsMakeANodeSlowForOneWindow() {
         for (int i = 0; i < 10; i++) {
             fixture.startAttempt("n2", QUOTE);
         }
-        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
 
-        fixture.advance(Duration.ofNanos(1));
-
-        assertThat(fixture.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.advanceSeconds(1).avoidedIds()).isEmpty();
+        assertThat(fixture.advanceSeconds(1).avoidedIds()).containsExactly("n2");
+        assertThat(fixture.advanceSeconds(59).avoidedIds()).containsExactly("n2");
+        assertThat(fixture.advanceSeconds(1).avoidedIds()).isEmpty();
     }
 
     @Test
@@ -297,7 +243,7 @@ class OnlineFailureDetectionTest {
         }
 
         assertThat(quarantines).containsExactly(30L, 60L, 120L, 240L, 300L, 300L);
-        assertThat(fixture.reason("n2")).isEqualTo("5 of 5 probes were bad (0 too slow, 5 without a response)");
+        assertThat(fixture.reason("n2")).isEqualTo("5 of 5 probes were lost or have timed out");
     }
 
     @Test

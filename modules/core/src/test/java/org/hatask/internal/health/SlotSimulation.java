@@ -2,6 +2,7 @@ package org.hatask.internal.health;
 
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -12,18 +13,22 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.dispatch.QueuedCalls;
 import org.hatask.internal.execute.pool.ExecutorSettings;
+import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 
 /** Runs the calls of one task with slots on the nodes of a {@link HealthFixture}. A method ends at its timeout, and frees its slot. */
 final class SlotSimulation {
 
     private static final Duration TICK = Duration.ofMillis(250);
 
-    private record Running(QueuedCalls.Started call, long end) {}
+    private record Running(QueuedCalls.Started call, AttemptPermit permit, long end) {}
 
     final int slots;
 
     /** Returns how long the next call takes on the node with this id. */
     ToDoubleFunction<String> millis;
+
+    /** How many calls each node has got, by id. */
+    final Map<String, Integer> started = new HashMap<>();
 
     private final HealthFixture fixture;
     private final TaskDefinition task;
@@ -71,12 +76,12 @@ final class SlotSimulation {
             Running next = running.remove();
             fixture.nanos = Math.max(fixture.nanos, next.end());
             boolean inTime = next.end() < next.call().deadline();
-            next.call().permit().complete(inTime ? HealthFixture.SUCCEEDED : HealthFixture.TIMED_OUT, fixture.nanos);
+            next.permit().complete(inTime ? HealthFixture.SUCCEEDED : HealthFixture.TIMED_OUT, fixture.nanos);
             startCalls();
         }
         fixture.nanos = end;
         fixture.members.forEach(this::report);
-        fixture.health.tick();
+        fixture.advance(Duration.ZERO);
         startCalls();
     }
 
@@ -84,14 +89,18 @@ final class SlotSimulation {
         long taken =
                 running.stream().filter(each -> each.call().node().equals(node)).count();
         List<String> full = taken < slots ? List.of() : List.of(task.name());
-        fixture.reports.put(node.id(), new HealthReport(node.id(), node.incarnation(), List.of(), full));
+        fixture.full.put(node.id(), full);
     }
 
     private void startCalls() {
         QueuedCalls.Started call;
         while ((call = calls.startNext(fixture.members, fixture.nanos)) != null) {
+            started.merge(call.node().id(), 1, Integer::sum);
             long nanos = (long) (millis.applyAsDouble(call.node().id()) * 1_000_000);
-            running.add(new Running(call, Math.min(fixture.nanos + nanos, call.deadline())));
+            running.add(new Running(
+                    call,
+                    fixture.execute(call.node(), task, call.permit()),
+                    Math.min(fixture.nanos + nanos, call.deadline())));
         }
     }
 }

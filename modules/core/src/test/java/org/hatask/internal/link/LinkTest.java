@@ -220,6 +220,17 @@ class LinkTest {
         assertThat(link.isOpen()).isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {999, 1200})
+    void aPeerIsLateWhileARoundTripTakesOverASecond(int roundTripMillis) {
+        Link link = link();
+        now += Duration.ofMillis(roundTripMillis).toNanos();
+
+        receive(link, new Frame.Heartbeat(NodeReport.capture(0, List.of()), new Frame.RoundTripTimestamps(1, 1, 0)));
+
+        assertThat(link.isLate()).isEqualTo(roundTripMillis > 1000);
+    }
+
     @Test
     void aPeerIsNotLateWhileItsDataIsUnread() {
         Link link = link();

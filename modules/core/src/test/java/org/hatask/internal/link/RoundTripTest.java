@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 @Extended
 class RoundTripTest {
 
-    private static final NodeReport REPORT = new NodeReport(1, 0, 2, 3, 0, List.of(), List.of(), List.of(), 0);
+    private static final NodeReport REPORT =
+            new NodeReport(1, 0, 2, 3, 0, List.of(), List.of(), List.of(), 0, List.of());
 
     private final List<Duration> measured = new CopyOnWriteArrayList<>();
 

@@ -21,11 +21,19 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
-/** Fills the queue of the master. The task sets {@code slowAfter}, because its calls could not be slow otherwise. */
+/**
+ * Fills the queue of the master. The task sets {@code slowAfter}, because its calls could not be slow otherwise. Only the
+ * runs count, so two hanging threads need a lower minimum of calls.
+ */
 @HaClusterTest(
         classes = FullMasterTest.Application.class,
         nodes = 2,
-        properties = {"ha.executor.threads=2", "management.endpoints.web.exposure.include=ha"})
+        properties = {
+            "ha.executor.threads=2",
+            "ha.failure-detection.window=5s",
+            "ha.failure-detection.minimum-calls=2",
+            "management.endpoints.web.exposure.include=ha"
+        })
 @Extended
 class FullMasterTest {
 
@@ -46,7 +54,7 @@ class FullMasterTest {
     }
 
     @Test
-    void aFullMasterIsOverloadedAndBecomesSickOnlyWhenItsRunsHang(HaTestCluster cluster) throws Exception {
+    void aFullMasterIsOverloadedAndBecomesSlowOnlyWhenItsRunsHang(HaTestCluster cluster) throws Exception {
         HaTestNode caller = cluster.workers().get(0);
         finish = new CountDownLatch(1);
         runMillis = 0;
@@ -67,7 +75,7 @@ class FullMasterTest {
             runMillis = 60_000;
             await().untilAsserted(() -> assertThat(
                             Operator.read(caller.context(), "members").findValuesAsText("status"))
-                    .contains("SICK"));
+                    .contains("SLOW"));
         } finally {
             finish.countDown();
         }

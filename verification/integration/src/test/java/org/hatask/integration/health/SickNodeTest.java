@@ -44,9 +44,8 @@ import org.springframework.context.event.EventListener;
 @HaClusterTest(
         classes = SickNodeTest.Application.class,
         properties = {
-            "ha.failure-detection.window=2s",
-            "ha.failure-detection.minimum-calls=5",
-            "ha.failure-detection.quarantine=1s",
+            "ha.failure-detection.window=5s",
+            "ha.failure-detection.minimum-calls=3",
             "ha.tasks.[desk.batch].timeout=1s",
             "ha.tasks.[desk.report].timeout=1s",
             "management.endpoints.web.exposure.include=ha"
@@ -183,13 +182,15 @@ class SickNodeTest {
 
             await().untilAsserted(() -> {
                 JsonNode health = health("n1", "n3");
-                assertThat(health.path("status").asText()).isEqualTo("SICK");
-                assertThat(health.path("reason").asText()).contains("too slow");
+                assertThat(health.path("status").asText()).isEqualTo("SLOW");
+                assertThat(health.path("reason").asText()).contains("were slow", "desk.quote");
                 assertThat(health.path("since").asText()).isNotBlank();
             });
-            // While the node is sick, all calls go to other nodes, except for probes that confirm the sickness.
-            await().until(() ->
-                    hasStatus("n3", BreakerStatus.SICK) && share(30).keySet().size() == 2);
+            // While the node is slow, all calls go to other nodes. Some return whenever its counts have aged out.
+            await().until(() -> share(30).keySet().size() == 2);
+            await().untilAsserted(() -> assertThat(
+                            Operator.read(nodes.node("n1").context(), "status").findValuesAsText("text"))
+                    .anyMatch(text -> text.startsWith("is SLOW")));
 
             Desk.SLOW.remove("n3");
             healed.countDown();

@@ -412,6 +412,7 @@ class MetricsTest {
             assertThat(with.sum("ha_cluster_members", "state=up")).isEqualTo(3);
             assertThat(with.all("ha_breaker_state", "peer=n3")).hasSize(4);
             assertThat(with.sum("ha_breaker_state", "peer=n3", "state=up")).isOne();
+            assertThat(with.all("ha_peer_slow", "peer=n3")).hasSize(1);
             assertThat(with.has("ha_link_pending", "peer=n3")).isTrue();
         });
         // The first call opens the link.

@@ -401,7 +401,7 @@ public record HaReport(
     public record HealthInfo(HealthStatus status, @Nullable String reason, Instant since) {}
 
     /**
-     * The health of a member in one word: a state of its circuit breaker, a mark or an overload. If several apply, the first constant
+     * The health of a member in one word: a state of its circuit breaker, a mark, its speed or an overload. If several apply, the first constant
      * is shown. The package {@code health} defines the terms.
      */
     public enum HealthStatus {
@@ -411,6 +411,7 @@ public record HaReport(
         UNFIT,
         STARTING,
         FAILING,
+        SLOW,
         OVERLOADED,
         UP;
 
@@ -435,8 +436,8 @@ public record HaReport(
     /**
      * The cluster-wide results of failure detection.
      *
-     * @param panic whether so many nodes are sick that none is excluded from calls
-     * @param faultyNodes the ids of the sick nodes that are themselves the cause, which neither timeouts alone nor their first slow calls show
+     * @param panic whether so many nodes are sick or slow that none is excluded from calls
+     * @param faultyNodes the ids of the sick nodes that are themselves the cause, which timeouts alone do not show, and of the nodes that stay slow
      * @param findings the nodes that are starting or unfit, or that keep failing a task
      */
     public record FailureDetectionInfo(boolean panic, List<String> faultyNodes, List<VisibleMark> findings) {}

@@ -15,6 +15,7 @@ import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealth;
+import org.hatask.internal.health.Slowness;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
@@ -129,6 +130,10 @@ public record MemberReporter(Supplier<TaskRegistry> registry, LinkTransport tran
                 if (mark.node().equals(node.id())) {
                     return new HealthInfo(HealthStatus.of(mark.kind()), mark.reason(), mark.since());
                 }
+            }
+            Slowness slowness = health.slowness(node);
+            if (slowness != null) {
+                return new HealthInfo(HealthStatus.SLOW, slowness.reason(), slowness.since());
             }
             NodeCondition overload = health.overload(node);
             if (overload != null) {

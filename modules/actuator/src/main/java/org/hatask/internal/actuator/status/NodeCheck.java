@@ -94,7 +94,7 @@ final class NodeCheck implements Check {
                             .causedBy(causeOf(link)));
                 }
             }
-            case SICK, PROBING -> {
+            case SICK, PROBING, SLOW -> {
                 // In a panic, the cause is probably not this node.
                 if (!input.failureDetection().panic()
                         && input.failureDetection().faultyNodes().contains(node.id())) {

@@ -31,6 +31,7 @@ const HEALTH_TONES = {
   SICK: 'bad',
   UNFIT: 'bad',
   FAILING: 'bad',
+  SLOW: 'bad',
 };
 const SPANS = [
   [undefined, 'last changes'],
@@ -192,9 +193,9 @@ function departedRow(node, now, columns, ...cells) {
 }
 
 function condition(node, report) {
-  // A failing task also marks healthy nodes, so the mark is shown as a fault only if the status blames the node.
+  // A healthy node can get the mark FAILING, or be SLOW by chance. Both are faults only if the status blames the node.
   const isBlamed = report.status.concerns.some(concern => concern.runbook === 'node-sick' && concern.node === node.id);
-  const status = node.health.status === 'FAILING' && !isBlamed ? 'AVOIDED' : node.health.status;
+  const status = ['FAILING', 'SLOW'].includes(node.health.status) && !isBlamed ? 'AVOIDED' : node.health.status;
   const kind = HEALTH_TONES[status] ?? 'warn';
   return [
     node.state !== 'UP' && badge('warn', node.state),

@@ -65,6 +65,11 @@ final class SimulatedMember {
             this.run = run;
         }
 
+        OpenAttempt times() {
+            return new OpenAttempt(
+                    attempt.task(), attempt.timeout(), Duration.ofNanos(cluster.now() - acceptedAt), runningFor());
+        }
+
         Duration runningFor() {
             return Duration.ofNanos(startedAt == null ? 0 : cluster.now() - startedAt);
         }
@@ -130,7 +135,7 @@ final class SimulatedMember {
         Node self = aNode(id, id + "-a").startedAt(clock.instant()).build().withSlots(declared);
         view = newView(self, List.of(), null, null);
         node = new SimulatedNode(cluster, this);
-        dispatcher = new SimulatedDispatcher(cluster, this::view, node.verdict);
+        dispatcher = new SimulatedDispatcher(cluster, this::view, node.verdict, node.health);
     }
 
     // --- the view
@@ -234,6 +239,9 @@ final class SimulatedMember {
             slots.durations.add(took);
         }
         node.recordRun(job.attempt, outcome, took);
+        if (!job.attempt.task().isStored()) {
+            node.calls.record(job.times(), outcome, cluster.now());
+        }
         cluster.wake();
         job.outcome.complete(outcome);
         startJobs(slots);
@@ -298,11 +306,15 @@ final class SimulatedMember {
         return isIdle()
                 ? List.of()
                 : jobs().filter(job -> job.attempt.task().placement().role() == Role.MASTER)
-                        .map(job -> new OpenAttempt(
-                                job.attempt.task(),
-                                job.attempt.timeout(),
-                                Duration.ofNanos(cluster.now() - job.acceptedAt),
-                                job.runningFor()))
+                        .map(Job::times)
+                        .toList();
+    }
+
+    List<OpenAttempt> openCalls() {
+        return isIdle()
+                ? List.of()
+                : jobs().filter(job -> !job.attempt.task().isStored())
+                        .map(Job::times)
                         .toList();
     }
 

@@ -35,6 +35,7 @@ import org.hatask.internal.diagnosis.DiagnosisRounds;
 import org.hatask.internal.diagnosis.TaskCounter;
 import org.hatask.internal.execute.RunningAttempts.StartedAttempt;
 import org.hatask.internal.health.BreakerStatus;
+import org.hatask.internal.health.CallCounter;
 import org.hatask.internal.health.FailureSettings;
 import org.hatask.internal.health.HealthListener;
 import org.hatask.internal.health.HealthReport;
@@ -43,6 +44,7 @@ import org.hatask.internal.health.NodeBreakers;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.OwnMarks;
+import org.hatask.internal.health.Slowness;
 import org.hatask.internal.health.StuckTaskWatchdog;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.health.VisibleMark;
@@ -59,9 +61,10 @@ final class SimulatedNode implements HealthListener {
             new FailureSettings(80, Duration.ofSeconds(60), 10, Duration.ofSeconds(30), Duration.ofMinutes(5), 50);
 
     final Verdict verdict;
+    final NodeHealth health;
+    final CallCounter calls;
     private final SimulatedCluster cluster;
     private final SimulatedMember member;
-    private final NodeHealth health;
     private final MasterTaskWatch masterTasks;
     private final OwnMarks marks;
     private final TaskCounter counter;
@@ -76,6 +79,7 @@ final class SimulatedNode implements HealthListener {
     SimulatedNode(SimulatedCluster cluster, SimulatedMember member) {
         this.cluster = cluster;
         this.member = member;
+        calls = new CallCounter(DEFAULTS.window(), member::openCalls, cluster.now());
         health = new NodeHealth(
                 DEFAULTS,
                 new NodeBreakers(CircuitBreakerRegistry.ofDefaults(), DEFAULTS, cluster::now, member.clock),
@@ -106,7 +110,12 @@ final class SimulatedNode implements HealthListener {
     /** Stands for {@code HealthReports}. */
     private HealthReport heartbeat() {
         Node self = member.view().self();
-        return new HealthReport(self.id(), self.incarnation(), member.overloadedTasks(), member.fullTasks());
+        return new HealthReport(
+                self.id(),
+                self.incarnation(),
+                member.overloadedTasks(),
+                member.fullTasks(),
+                calls.counts(cluster.now()));
     }
 
     /** Stands for {@code HealthTimer}. */
@@ -182,6 +191,10 @@ final class SimulatedNode implements HealthListener {
                     return new HealthInfo(HealthStatus.valueOf(mark.kind().name()), mark.reason(), mark.since());
                 }
             }
+            Slowness slowness = health.slowness(node);
+            if (slowness != null) {
+                return new HealthInfo(HealthStatus.SLOW, slowness.reason(), slowness.since());
+            }
             NodeCondition overload = health.overload(node);
             if (overload != null) {
                 return new HealthInfo(HealthStatus.OVERLOADED, overload.reason(), overload.since());
@@ -250,6 +263,9 @@ final class SimulatedNode implements HealthListener {
 
     @Override
     public void healthChanged(Node node, NodeCondition before, NodeCondition after) {}
+
+    @Override
+    public void slownessChanged(Node node, @Nullable String reason) {}
 
     @Override
     public void panicChanged(boolean panic, int sick, int living) {}

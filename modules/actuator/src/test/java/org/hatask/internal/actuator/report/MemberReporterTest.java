@@ -30,7 +30,7 @@ class MemberReporterTest {
     }
 
     private static LinkInfo link(long epoch, long reportedAt, long lastSeen) {
-        NodeReport report = new NodeReport(reportedAt, 0, 0, 0, 0, List.of(), List.of(), List.of(), epoch);
+        NodeReport report = new NodeReport(reportedAt, 0, 0, 0, 0, List.of(), List.of(), List.of(), epoch, List.of());
         return new LinkInfo("n2", "b", true, Instant.EPOCH, 0, 0, Instant.ofEpochMilli(lastSeen), report);
     }
 }

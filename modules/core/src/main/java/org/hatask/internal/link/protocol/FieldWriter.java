@@ -36,6 +36,11 @@ final class FieldWriter {
         return this;
     }
 
+    /** Returns the number of bytes written so far. */
+    int size() {
+        return buffer.position();
+    }
+
     /** Returns a frame of this type with the fields and then the payload. The payload may be large, and is copied only once. */
     byte[] toFrame(byte type, byte... payload) {
         int length = 1 + buffer.position() + payload.length;

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import org.hatask.internal.attempt.CallCounts;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.cluster.Partition;
@@ -23,6 +24,9 @@ public final class FrameCodec {
     static final int MAX_TEXT = 4096;
     static final int MAX_NODE_ID = 255;
     static final int MAX_SIGNATURE = 0xffff;
+
+    /** More calls than a node can count in a window, and so few that no sum of them overflows. */
+    private static final long MAX_CALLS = 1L << 44;
 
     private static final byte CALL = 1;
     private static final byte RESULT = 2;
@@ -126,7 +130,11 @@ public final class FrameCodec {
         return type == CALL;
     }
 
-    /** Encodes the part of a heartbeat that all links share. Each link adds its own {@linkplain #withTimestamps timestamps}. */
+    /**
+     * Encodes the part of a heartbeat that all links share. Each link adds its own {@linkplain #withTimestamps timestamps}. They belong
+     * before the counts, so the length at the start of the result excludes the counts.
+     */
+    @SuppressWarnings("EnumOrdinal") // The order of the constants is part of the wire protocol.
     public static byte[] encodeHeartbeat(NodeReport report) {
         FieldWriter out = new FieldWriter()
                 .putLong(report.uptimeMillis())
@@ -144,7 +152,21 @@ public final class FrameCodec {
             out.putShort(tasks.size());
             tasks.forEach(task -> out.putBlock(encodeName(task, MAX_NAME, "task name")));
         }
-        return out.putLong(report.epoch()).toFrame(HEARTBEAT);
+        int lengthBeforeCounts = 1 + out.putLong(report.epoch()).size();
+        out.putShort(report.calls().size());
+        for (CallCounts counts : report.calls()) {
+            out.putBlock(encodeName(counts.task(), MAX_NAME, "task name"))
+                    .putByte(counts.basis().ordinal())
+                    .putLong(counts.calls())
+                    .putLong(counts.successes())
+                    .putLong(counts.slowCalls())
+                    .putLong(counts.totalNanos())
+                    .putLong(counts.maxNanos())
+                    .putLong(counts.longestUnsuccessfulNanos());
+        }
+        return ByteBuffer.wrap(out.toFrame(HEARTBEAT))
+                .putInt(lengthBeforeCounts)
+                .array();
     }
 
     /** Returns the header of a {@link Frame.Fragment}, so that the content need not be copied. */
@@ -156,15 +178,17 @@ public final class FrameCodec {
                 .flip();
     }
 
-    /** Appends one link's timestamps to the shared heartbeat. */
+    /** Inserts one link's timestamps into the shared heartbeat. */
     public static byte[] withTimestamps(byte[] heartbeat, Frame.RoundTripTimestamps timestamps) {
         int size = heartbeat.length + TIMESTAMPS_LENGTH;
+        int countsStart = 4 + ByteBuffer.wrap(heartbeat).getInt();
         return ByteBuffer.allocate(size)
-                .put(heartbeat)
+                .put(heartbeat, 0, countsStart)
                 .putInt(0, size - 4)
                 .putLong(timestamps.sent())
                 .putLong(timestamps.echo())
                 .putLong(timestamps.held())
+                .put(heartbeat, countsStart, heartbeat.length - countsStart)
                 .array();
     }
 
@@ -277,11 +301,33 @@ public final class FrameCodec {
         List<String> full = readTaskNames(in, "number of full tasks");
         long epoch = in.getLong();
         Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
+        List<CallCounts> calls = in.hasRemaining() ? readCallCounts(in) : List.of();
         // Skip the fields that a later version may append.
         in.position(in.limit());
         return new Frame.Heartbeat(
-                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, overloaded, full, epoch),
+                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, overloaded, full, epoch, calls),
                 timestamps);
+    }
+
+    private static List<CallCounts> readCallCounts(ByteBuffer in) throws MalformedFrameException {
+        CallCounts.Basis[] bases = CallCounts.Basis.values();
+        List<CallCounts> all = new ArrayList<>();
+        int count = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of counted tasks");
+        while (all.size() < count) {
+            String task = readString(in, MAX_NAME);
+            int basis = Byte.toUnsignedInt(in.get());
+            long calls = inRange(in.getLong(), MAX_CALLS, "number of calls");
+            all.add(new CallCounts(
+                    task,
+                    basis < bases.length ? bases[basis] : CallCounts.Basis.NONE,
+                    calls,
+                    inRange(in.getLong(), calls, "number of successes"),
+                    inRange(in.getLong(), calls, "number of slow calls"),
+                    inRange(in.getLong(), Long.MAX_VALUE, "time of calls"),
+                    inRange(in.getLong(), Long.MAX_VALUE, "time of the longest call"),
+                    inRange(in.getLong(), Long.MAX_VALUE, "time of the longest unsuccessful call")));
+        }
+        return all;
     }
 
     private static List<String> readTaskNames(ByteBuffer in, String countName) throws MalformedFrameException {
@@ -315,6 +361,14 @@ public final class FrameCodec {
     /** Returns the value if it is between the inclusive bounds. */
     private static int inRange(int value, int min, int max, String field) throws MalformedFrameException {
         if (value < min || value > max) {
+            throw new MalformedFrameException("an invalid " + field);
+        }
+        return value;
+    }
+
+    /** Returns the value if it is between 0 and the inclusive bound. */
+    private static long inRange(long value, long max, String field) throws MalformedFrameException {
+        if (value < 0 || value > max) {
             throw new MalformedFrameException("an invalid " + field);
         }
         return value;

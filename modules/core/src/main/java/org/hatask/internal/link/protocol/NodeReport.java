@@ -3,6 +3,7 @@ package org.hatask.internal.link.protocol;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.List;
+import org.hatask.internal.attempt.CallCounts;
 
 /**
  * The status that a node sends with every heartbeat.
@@ -18,6 +19,7 @@ import java.util.List;
  * @param full the tasks without a free slot, truncated to {@value #MAX_RUNNING}
  * @param epoch the epoch in which the node holds a valid master lease, 0 if the node is not master, or negative if not
  *     reported
+ * @param calls the recent direct calls of each task, the slowest first, truncated to {@value #MAX_RUNNING}
  */
 public record NodeReport(
         long uptimeMillis,
@@ -28,7 +30,8 @@ public record NodeReport(
         List<RunningTask> running,
         List<String> overloaded,
         List<String> full,
-        long epoch) {
+        long epoch,
+        List<CallCounts> calls) {
 
     static final long UNKNOWN_EPOCH = -1;
 
@@ -39,6 +42,7 @@ public record NodeReport(
         running = List.copyOf(running.size() > MAX_RUNNING ? running.subList(0, MAX_RUNNING) : running);
         overloaded = overloaded.stream().limit(MAX_RUNNING).toList();
         full = full.stream().limit(MAX_RUNNING).toList();
+        calls = calls.stream().limit(MAX_RUNNING).toList();
     }
 
     /**
@@ -50,7 +54,7 @@ public record NodeReport(
      */
     public record RunningTask(String task, String taskId, long runningMillis) {}
 
-    /** Creates a report with the current uptime, load and heap usage of this JVM, and without busy tasks or an epoch. */
+    /** Creates a report with the current uptime, load and heap usage of this JVM, and without busy tasks, counts or an epoch. */
     public static NodeReport capture(int inFlight, List<RunningTask> running) {
         MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
         return new NodeReport(
@@ -62,16 +66,18 @@ public record NodeReport(
                 running,
                 List.of(),
                 List.of(),
-                UNKNOWN_EPOCH);
+                UNKNOWN_EPOCH,
+                List.of());
     }
 
     /** Returns a copy with the epoch in which the node is master, or with 0 if the node is not master. */
     public NodeReport withEpoch(long newEpoch) {
-        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, overloaded, full, newEpoch);
+        return new NodeReport(
+                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overloaded, full, newEpoch, calls);
     }
 
-    public NodeReport withBusyTasks(List<String> overloadedTasks, List<String> fullTasks) {
+    public NodeReport withTasks(List<String> overloadedTasks, List<String> fullTasks, List<CallCounts> counts) {
         return new NodeReport(
-                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overloadedTasks, fullTasks, epoch);
+                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overloadedTasks, fullTasks, epoch, counts);
     }
 }

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hatask.internal.attempt.CallCounts;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.link.protocol.NodeReport.RunningTask;
@@ -40,7 +41,7 @@ class FrameCodecTest {
                 new Frame.Cancelled(5),
                 new Frame.Cancel(-1),
                 new Frame.Heartbeat(
-                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), List.of(), List.of(), -1),
+                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), List.of(), List.of(), -1, List.of()),
                         new Frame.RoundTripTimestamps(0, 0, 0)),
                 new Frame.Heartbeat(
                         new NodeReport(
@@ -52,7 +53,8 @@ class FrameCodecTest {
                                 List.of(new RunningTask("a", "b", 5), new RunningTask("ü", "", 0)),
                                 List.of("a", "ü"),
                                 List.of("ü"),
-                                7),
+                                7,
+                                List.of()),
                         new Frame.RoundTripTimestamps(1, 2, 3)),
                 new Frame.GoAway(),
                 new Frame.GoAwayAck(),
@@ -70,7 +72,29 @@ class FrameCodecTest {
             frames.add(new Frame.Refused(3, refusal, 1234, "because"));
         }
         frames.addAll(List.of(new Frame.Ping(), new Frame.Pong()));
+        frames.add(heartbeatWith(
+                new CallCounts("ü", CallCounts.Basis.COMPARISON, 9, 8, 7, 6, 5, 4),
+                new CallCounts("a", CallCounts.Basis.SLOW_AFTER, 1, 0, 1, 2, 0, 3),
+                new CallCounts("b", CallCounts.Basis.NONE, 0, 0, 0, 0, 0, 1)));
         return frames;
+    }
+
+    private static Frame.Heartbeat heartbeatWith(CallCounts... counts) {
+        return new Frame.Heartbeat(
+                new NodeReport(1, 0.5, 2, 3, 4, List.of(), List.of(), List.of(), 8, List.of(counts)),
+                new Frame.RoundTripTimestamps(5, 6, 7));
+    }
+
+    @Test
+    void impossibleCountsInAHeartbeatAreMalformed() {
+        Stream.of(
+                        new CallCounts("a", CallCounts.Basis.NONE, -1, 0, 0, 0, 0, 0),
+                        new CallCounts("a", CallCounts.Basis.NONE, Long.MAX_VALUE, 0, 0, 0, 0, 0),
+                        new CallCounts("a", CallCounts.Basis.NONE, 1, 2, 0, 0, 0, 0),
+                        new CallCounts("a", CallCounts.Basis.NONE, 1, 0, 2, 0, 0, 0),
+                        new CallCounts("a", CallCounts.Basis.NONE, 1, 0, 0, -1, 0, 0),
+                        new CallCounts("a", CallCounts.Basis.NONE, 1, 0, 0, 0, 0, -1))
+                .forEach(counts -> assertMalformed(FrameCodec.encode(heartbeatWith(counts))));
     }
 
     @Test
@@ -161,9 +185,7 @@ class FrameCodecTest {
 
     @Test
     void extraBytesAtTheEndOfAHeartbeatAreIgnored() throws Exception {
-        Frame.Heartbeat beat = new Frame.Heartbeat(
-                new NodeReport(1, 0.5, 2, 3, 4, List.of(), List.of(), List.of(), 8),
-                new Frame.RoundTripTimestamps(5, 6, 7));
+        Frame.Heartbeat beat = heartbeatWith();
         byte[] bytes = FrameCodec.encode(beat);
 
         assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(withLength(Arrays.copyOf(bytes, bytes.length + 7)))))
