@@ -1,11 +1,8 @@
 package org.hatask.internal.dispatch;
 
-import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.hatask.internal.attempt.TaskObserver.CallResult;
 import org.hatask.internal.balance.RoleRouter;
@@ -17,9 +14,6 @@ final class AttemptHistory {
     /** The incarnations of the nodes. An incarnation is the id of one run of a node. */
     private final Set<String> nodes = new HashSet<>();
 
-    /** The nodes on which an attempt was lost, by id, so that a restarted node counts once. */
-    private final Map<String, Node> lostNodes = new LinkedHashMap<>();
-
     private int count;
     private CallResult lastResult = CallResult.NOT_RUN;
 
@@ -27,15 +21,6 @@ final class AttemptHistory {
         nodes.add(node.incarnation());
         count++;
         lastResult = result;
-    }
-
-    /** Records that the node or its connection failed during an attempt. A timeout or an interruption is not such a loss. */
-    void addLoss(Node node) {
-        lostNodes.put(node.id(), node);
-    }
-
-    Collection<Node> lostNodes() {
-        return lostNodes.values();
     }
 
     void addSuccess() {

@@ -35,6 +35,7 @@ final class Execution {
     private final AttemptHistory history = new AttemptHistory();
     private final NodeSelector selector;
     private final RetryRules retries;
+    private final LostNodes lostNodes;
     private final CallReporter reporter;
     private final long startedNanos;
 
@@ -61,6 +62,7 @@ final class Execution {
         this.startedNanos = now;
         this.selector = new NodeSelector(call.task(), target, history, environment.verdict());
         this.retries = new RetryRules(call, target, selector, history, environment.budget());
+        this.lostNodes = new LostNodes(call);
         this.reporter = new CallReporter(call, target, observer, environment);
         this.turn = call.task().flow().isOrdered() ? new KeyTurn(call, environment, now) : null;
         startSearch(now, deadlineFrom(now), now);
@@ -99,7 +101,7 @@ final class Execution {
         if (query != null) {
             return nextQueryAction(query);
         }
-        HaException tooRisky = retries.protectLastNode(environment.view().get());
+        HaException tooRisky = lostNodes.protectLastNode(environment.view().get());
         if (tooRisky != null) {
             return end(new Action.Throw(tooRisky), CallResult.UNKNOWN);
         }
@@ -210,6 +212,9 @@ final class Execution {
     private void follow(RetryRules.Decision decision) {
         if (decision instanceof RetryRules.Decision.Retry retry) {
             lastError = retry.error();
+            Outcome.Failed.of(lastError)
+                    .causes()
+                    .forEach(cause -> lostNodes.record(cause, environment.view().get()));
             long start = now + retry.pause().toNanos();
             selector.startRetry(start, retries.isLastChance(call.deadline(startedNanos) - start));
             startSearch(start, deadlineFrom(start), start);

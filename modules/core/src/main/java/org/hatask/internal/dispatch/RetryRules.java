@@ -2,8 +2,6 @@ package org.hatask.internal.dispatch;
 
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Collection;
-import java.util.List;
 import org.hatask.HaException;
 import org.hatask.HaTaskTimeoutException;
 import org.hatask.NodeLoss;
@@ -11,12 +9,9 @@ import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskOutcomeUnknownException.Reason;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver.CallResult;
-import org.hatask.internal.balance.RoleRouter;
-import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.health.Verdict;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether one {@link Execution} gets another attempt. A <em>rerun</em> is a repeated attempt that does not count towards {@code
@@ -29,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *       is free, and a success on another node refunds the retry.
  *   <li>Interrupted by a shutdown or a demotion: like unknown, but the attempt is a rerun.
  *   <li>Interrupted or lost with {@code onNodeLoss = FAIL}: the call fails.
- *   <li>Lost on two nodes: the call itself may kill its nodes, so it does not start on the last node that could run it.
+ *   <li>Lost on two nodes: the call itself may kill its nodes, so {@link LostNodes} keeps it from the last node that could run it.
  * </ul>
  *
  * <p>Not thread-safe.
@@ -99,9 +94,6 @@ final class RetryRules {
         HaException error = unknownError(node, unknown, /* callerTimedOut= */ leftNanos <= 0);
         reruns += isRerun(unknown) ? 1 : 0;
         history.addFailure(node, CallResult.UNKNOWN);
-        if (unknown.cause() == Outcome.Unknown.Cause.LOST) {
-            history.addLoss(node);
-        }
         if (!mayRepeat(unknown, error)) {
             return new Decision.Fail(error);
         }
@@ -113,31 +105,6 @@ final class RetryRules {
         return allowsRetry(Duration.ZERO, leftNanos)
                 ? new Decision.Retry(Duration.ZERO, error)
                 : new Decision.Fail(error);
-    }
-
-    /**
-     * Returns the error that ends the call because its next attempt could kill the last node, or null if the attempt may start. Must be
-     * asked before each offer, because nodes join and leave while a call waits.
-     */
-    @Nullable
-    HaException protectLastNode(ClusterView view) {
-        Collection<Node> lost = history.lostNodes();
-        if (lost.size() < 2) {
-            return null;
-        }
-        List<Node> others = RoleRouter.filter(
-                RoleRouter.possibleExecutors(view, call.task()),
-                node -> lost.stream().noneMatch(node::isSameProcessAs));
-        if (others.size() != 1) {
-            return null;
-        }
-        List<String> ids = lost.stream().map(Node::id).toList();
-        String message = call.label() + " was lost on the nodes " + String.join(" and ", ids)
-                + ", and may have run. It is not retried, because the call itself may have killed these nodes, and only node "
-                + others.get(0).id()
-                + " is left to run it. Check why the nodes failed, for example whether the call's arguments need too much memory.";
-        return new TaskOutcomeUnknownException(
-                message, call.task().name(), call.id(), ids.get(ids.size() - 1), Reason.LOST, null);
     }
 
     private Decision retryAfterPause(Node node, Throwable error, long leftNanos) {

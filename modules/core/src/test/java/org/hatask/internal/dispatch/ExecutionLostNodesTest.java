@@ -5,6 +5,7 @@ import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.Master;
@@ -72,6 +73,34 @@ class ExecutionLostNodesTest extends ExecutionFixture {
         view = view(null, aNode("n2", "n2-b").build());
 
         assertThat(thrown(execution.next())).hasMessageContaining("only node n2");
+    }
+
+    @Test
+    void aTaskWhoseCallHasSparedTheLastNodeIsNotRetried() {
+        Execution inner = execution("retried");
+        allEndWith(inner, DIED);
+        Execution outer = execution("retried");
+
+        assertThat(allEndWith(outer, Outcome.Failed.of(new CompletionException(thrown(inner.next())))))
+                .hasSize(1);
+    }
+
+    @Test
+    void theNodesThatTheCallsOfATaskLoseCountForTheTask() {
+        Execution outer = execution("retriedOnMaster");
+        for (String lost : List.of("n2", "n3")) {
+            Action action = outer.next();
+            if (action instanceof Action.Wait) {
+                pass(action);
+                action = outer.next();
+            }
+            outer.onOutcome(
+                    tried(action).node(),
+                    Outcome.Failed.of(new TaskOutcomeUnknownException(
+                            "lost", "inner", "t2", lost, TaskOutcomeUnknownException.Reason.LOST, null)));
+        }
+
+        assertThat(thrown(outer.next())).hasMessageContainingAll("n2 and n3", "only node n1");
     }
 
     @Test
