@@ -38,7 +38,7 @@
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-starter-loadbalancer</artifactId>
       <exclusions>
-        <!-- If this jar is present, the application has declared Spring Cloud itself; see LibraryConfigurationFilter. -->
+        <!-- If this jar is present, the application has declared Spring Cloud itself; see SpringCloudUse. -->
         <exclusion>
           <groupId>org.springframework.cloud</groupId>
           <artifactId>spring-cloud-starter</artifactId>

@@ -56,7 +56,7 @@ public final class HaVersions implements ApplicationListener<ApplicationEnvironm
                 SpringBootVersion.getVersion(),
                 adapterClass -> ClassUtils.isPresent(adapterClass, classLoader),
                 verify ? versionOf("org.springframework.cloud.client.ServiceInstance") : null,
-                LibraryConfigurationFilter.isSpringCloudDeclared());
+                SpringCloudUse.hasCloudStarter());
     }
 
     /** Runs before all other listeners of the environment. */
@@ -80,7 +80,7 @@ public final class HaVersions implements ApplicationListener<ApplicationEnvironm
      *
      * @param isPresent tests whether a class is on the class path
      * @param cloudCommons the version of Spring Cloud Commons; null to skip its check
-     * @param cloudDeclared whether the application depends on Spring Cloud itself. If not, the starter's version is accepted too,
+     * @param cloudDeclared whether the application has {@code spring-cloud-starter}. If not, the starter's version is accepted too,
      *     because the part that HA Task uses works on the whole generation of Spring Boot
      * @throws ConfigurationException if a version is incompatible
      */
