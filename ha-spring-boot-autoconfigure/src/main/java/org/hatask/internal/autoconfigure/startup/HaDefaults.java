@@ -28,7 +28,7 @@ import org.springframework.core.env.PropertySource;
  * <ul>
  *   <li>With the development server, which is the embedded ZooKeeper that runs if no store is configured, {@code
  *       /actuator/ha} is exposed next to {@code /actuator/health}; see {@code EndpointExposure}.
- *   <li>Resilience4j's endpoint is read-only, unless the application configures that library or names the endpoint.
+ *   <li>Resilience4j's endpoint is read-only, unless the application uses that library itself or names the endpoint.
  *   <li>If the node uses ZooKeeper, that library logs only errors.
  *   <li>On a standalone node, the start of a {@code @MasterOnly} bean has time for a breakpoint.
  *   <li>A {@code @SpringBootTest} does not join a cluster.
@@ -86,8 +86,7 @@ public final class HaDefaults implements ApplicationListener<ApplicationEnvironm
         if (!isSet(environment, START_TIMEOUT_PROPERTY) && isStandalone(environment)) {
             defaults.put(START_TIMEOUT_PROPERTY, "10m");
         }
-        if (!LibraryConfigurationFilter.isResilience4jConfigured(environment)
-                && !exposes(environment, "circuitbreakers")) {
+        if (!LibraryConfigurationFilter.isResilience4jUsed(environment) && !exposes(environment, "circuitbreakers")) {
             makeReadOnly(environment, defaults, "circuitbreakers");
         }
         environment.getPropertySources().addLast(new MapPropertySource(SOURCE_NAME, defaults));
