@@ -69,6 +69,7 @@
         <module>compatibility/class-paths/boot3</module>
         <module>compatibility/class-paths/boot4</module>
         <module>compatibility/class-paths</module>
+        <module>compatibility/neighbours</module>
         <module>faults/sample-cluster</module>
         <module>faults/campaign</module>
         <module>benchmarks</module>
