@@ -319,13 +319,14 @@ class IncidentsTest {
                 .at(0, (cluster, task) -> cluster.start(Duration.ZERO));
     }
 
-    /** Each caller has its own breaker, which needs ten calls. A node that stays slow is marked after about 8 s. */
+    /** A node is slow after ten slow calls, and is named after two more minutes if it has lost its calls meanwhile. */
     static Stream<Incident> coldNodes() {
         Effect connects = (play, usual) -> Run.taking(play.remaining() + usual.nanos());
         Effect slow = (play, usual) -> Run.taking(3 * SECOND);
         Incident bursts = nodeJoins("a new node stays slow, rare bursts", 12 * MINUTE, slow)
                 .callsEndAfter(0)
-                .within(7 * 60, "named", Play::namedAnywhere);
+                .within(90, "marked", Play::marked)
+                .isSilent();
         for (long start = MINUTE; start < 12 * MINUTE; start += 5 * MINUTE) {
             for (int i = 0; i < 300; i++) {
                 bursts.at(start + i * 30 * MILLI, (cluster, task) -> cluster.call(task, Run.taking(100 * MILLI)));
@@ -340,10 +341,10 @@ class IncidentsTest {
                         .callsPerSecond(100)
                         .within(15, "marked", Play::marked)
                         .isSilent(),
-                nodeJoins("a new node stays slow", 2 * MINUTE, slow)
+                nodeJoins("a new node stays slow", 4 * MINUTE, slow)
                         .within(15, "marked", Play::marked)
                         .within(10, "moved", Play::workMoved)
-                        .namedWithin(65),
+                        .namedWithin(150),
                 bursts);
     }
 

@@ -128,7 +128,8 @@ final class Operator {
         recordNames(named, now);
         for (Node node : member.view().members()) {
             HealthStatus health = member.node.healthOf(node).status();
-            if (health == HealthStatus.SICK || health == HealthStatus.FAILING || health == HealthStatus.UNFIT) {
+            if (Set.of(HealthStatus.SICK, HealthStatus.SLOW, HealthStatus.FAILING, HealthStatus.UNFIT)
+                    .contains(health)) {
                 marked.putIfAbsent(node.id(), now);
             }
             if (node.marks().unfit() != null) {
