@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.report.HaReport.Subject;
 import org.hatask.internal.actuator.status.Finding;
@@ -39,6 +40,12 @@ final class AlertQueue {
 
     /** How long a node waits for the alert of an older member, which may have to wait for its next message. */
     private static final long OLDER_MEMBER_WAIT = Duration.ofSeconds(25).toNanos();
+
+    /** Younger nodes send in rounds, because many that see the same concern would send it before they can read each other's records. */
+    private static final int NODES_PER_ROUND = 4;
+
+    private static final long ROUND = Duration.ofSeconds(5).toNanos();
+    private static final int LAST_ROUND = 24;
 
     /** How long a concern of a task waits for the diagnosis, while the task has points. */
     private static final long DIAGNOSIS_WAIT = Duration.ofMinutes(3).toNanos();
@@ -226,18 +233,18 @@ final class AlertQueue {
         boolean sendsAll = isAlone || isFirstMember(self, others);
         concernsById.values().removeIf(concern -> !updateOwner(concern, self, others, isSender(concern, sendsAll)));
         dropExcessEnds();
-        boolean hasOlderMember = !isAlone && others.stream().anyMatch(node -> BEST_OWNER.compare(node, self) < 0);
+        List<Node> senders = isAlone ? List.of() : others;
         List<Concern> unsent = concernsById.values().stream()
                 .filter(concern -> concern.state == State.ENDED
                         ? concern.owner == null
                         : hasNews(concern)
                                 && isSender(concern, sendsAll)
-                                && !(hasOlderMember && waitsForOlderMember(concern, self, now))
+                                && !waitsForOtherSenders(concern, self, senders, now)
                                 && !isHeldBack(concern, status, now)
                                 && !mayBeDueToOutage(concern.finding, status, now))
                 .toList();
         boolean waits = collectIfAllCanWait(unsent, now);
-        due = waits || now - nextMessageAt < 0 ? List.of() : unsent;
+        due = waits || now - nextMessageAt < 0 ? List.of() : withUnreachableNodes(unsent);
         return due.stream()
                 .map(concern -> new Alert(concern.finding, concern.state == State.ENDED))
                 .sorted(MOST_URGENT)
@@ -449,11 +456,40 @@ final class AlertQueue {
                 && concern.finding.severity().compareTo(concern.sent) > 0;
     }
 
-    private static boolean waitsForOlderMember(Concern concern, Node self, long now) {
-        boolean othersMaySeeIt = concern.finding.isSameOnAllNodes()
-                || concern.finding.runbook() == Runbook.NODE_SICK
-                || !concern.finding.isOwn(self.id());
-        return othersMaySeeIt && !concern.isCollected && now - concern.since < OLDER_MEMBER_WAIT;
+    /** Lets a message about an unreachable node name all such nodes, because one network fault shows on them at different times. */
+    private List<Concern> withUnreachableNodes(List<Concern> unsent) {
+        if (unsent.stream().noneMatch(AlertQueue::isNewlyUnreachable)) {
+            return unsent;
+        }
+        List<Concern> unreachable = concernsById.values().stream()
+                .filter(AlertQueue::isNewlyUnreachable)
+                .toList();
+        unreachable.forEach(concern -> concern.state = State.OPEN);
+        return Stream.concat(unsent.stream(), unreachable.stream()).distinct().toList();
+    }
+
+    /** The concern of a missing master names a node if that node cannot be reached. */
+    private static boolean isNewlyUnreachable(Concern concern) {
+        Finding finding = concern.finding;
+        return (finding.runbook() == Runbook.NODE_UNREACHABLE
+                        || (finding.runbook() == Runbook.NO_MASTER && finding.node() != null))
+                && (concern.state == State.NEW || concern.state == State.OPEN)
+                && finding.severity().compareTo(concern.sent) > 0;
+    }
+
+    /** Older members send first. A node that others cannot reach lets all of them send first, because they also know the other such nodes. */
+    private static boolean waitsForOtherSenders(Concern concern, Node self, List<Node> others, long now) {
+        Finding finding = concern.finding;
+        boolean isOwn = finding.isOwn(self.id());
+        boolean sendsLast = isOwn && finding.runbook() == Runbook.NODE_UNREACHABLE;
+        boolean othersMaySeeIt =
+                !isOwn || sendsLast || finding.isSameOnAllNodes() || finding.runbook() == Runbook.NODE_SICK;
+        long sendersBefore = others.stream()
+                .filter(node -> sendsLast || BEST_OWNER.compare(node, self) < 0)
+                .count();
+        long wait = (sendsLast ? 2 : 1) * OLDER_MEMBER_WAIT
+                + ROUND * Math.min((sendersBefore - 1) / NODES_PER_ROUND, LAST_ROUND);
+        return othersMaySeeIt && sendersBefore > 0 && !concern.isCollected && now - concern.since < wait;
     }
 
     private static boolean isSender(Concern concern, boolean sendsAll) {
