@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param failing how each task fails that keeps failing on the node, by task name or {@link #ALL_TASKS}
  * @param handOver why the node should give up its masterships, or null
  * @param backingOff whether the node has, or recently had, a cause to hand over, which keeps a mastership from moving in circles. Also
- *     set while the node is cut off from more than half of the members
+ *     set while the node is cut off from most of its peers
  * @param blocking how each {@code MASTER} task hangs that keeps all {@code MASTER} tasks on the node from succeeding, by task name. Only
  *     the status uses them
  * @param succeeding the {@code ANY} tasks that have succeeded on the node since another member was marked as failing them

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
@@ -82,10 +83,10 @@ final class NodeSelector {
         return !incapableNodes.isEmpty();
     }
 
-    /** Returns the nodes to which the current round may still offer the attempt. */
+    /** Returns the nodes to which the current round may still offer the attempt. A call rather waits for a busy node than for a dial. */
     List<Node> remainingInRound(List<Node> capableNodes, long deadline, long now) {
         return RoleRouter.filter(
-                suitable(capableNodes, now),
+                suitable(verdict.breakers().preferReachable(capableNodes), now),
                 node -> !skippedNodes.contains(node.incarnation()) && remainingBusyNanos(node, deadline, now) == 0);
     }
 
@@ -112,7 +113,11 @@ final class NodeSelector {
 
     /** Removes the nodes that the verdict excludes. Only a first attempt may be a trial. */
     private List<Node> withoutExcluded(List<Node> nodes) {
-        return RoleRouter.filter(nodes, node -> switch (ask(node, nodes)) {
+        if (nodes.size() == 1 || nodes.stream().noneMatch(node -> verdict.isMarked(node, task))) {
+            return nodes;
+        }
+        Optional<Node> best = verdict.leastMarked(task, alternatives(nodes));
+        return RoleRouter.filter(nodes, node -> switch (verdict.ask(node, task, best.stream())) {
             case RUN -> true;
             case TRIAL -> history.count() == 0;
             case YIELD -> false;
@@ -150,7 +155,7 @@ final class NodeSelector {
         if (healthyNodes.isEmpty() && preferredNodes.size() < availableNodes.size()) {
             healthyNodes = healthGate.admitNodes(availableNodes);
         }
-        return healthyNodes.isEmpty() ? healthGate.fallbackNodes(preferredNodes) : healthyNodes;
+        return healthyNodes.isEmpty() ? preferredNodes : healthyNodes;
     }
 
     /** Returns the incarnations of the nodes that this call may pass over, although another call could use them. */
@@ -174,9 +179,10 @@ final class NodeSelector {
         Long end = preferenceEnd;
         return now -> {
             List<Node> nodes = without(target.possibleNodes(), isBefore(end, now) ? avoidedAtFirst : avoidedLater);
+            Optional<Node> best = verdict.leastMarked(task, nodes.stream());
             return RoleRouter.filter(
                     verdict.breakers().admitNodes(nodes),
-                    node -> verdict.ask(node, task, nodes.stream()) == Verdict.Answer.RUN);
+                    node -> verdict.ask(node, task, best.stream()) == Verdict.Answer.RUN);
         };
     }
 

@@ -4,7 +4,7 @@ package org.hatask.internal.health;
 public enum BreakerStatus {
     /** The node is healthy and receives its normal share of calls. */
     UP,
-    /** The node could not be reached, and receives only an occasional trial call until one succeeds. */
+    /** The node could not be reached, and receives calls only if no other node is reachable. */
     UNREACHABLE,
     /** Too many calls to the node were lost or have timed out, or an operator has forced the breaker open. The node is excluded. */
     SICK,

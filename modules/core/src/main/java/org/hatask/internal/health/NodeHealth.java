@@ -118,7 +118,7 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     @Override
-    public List<Node> fallbackNodes(List<Node> nodes) {
+    public List<Node> preferReachable(List<Node> nodes) {
         List<Node> usable = onlyReachable(nodes);
         return usable.isEmpty() ? nodes : usable;
     }
@@ -289,7 +289,7 @@ public final class NodeHealth implements NodeHealthGate {
         lastReports = latest;
         findOverloads(now);
         slowNodes.update(view.get().members(), latest, now);
-        breakers.forEach((incarnation, breaker) -> updateReachability(breaker, latest.containsKey(incarnation)));
+        breakers.values().forEach(this::updateReachability);
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
         if (!callsInFlight.isEmpty()
@@ -350,19 +350,15 @@ public final class NodeHealth implements NodeHealthGate {
         return new NodeBreaker(node, circuitBreaker, settings, nanoTime);
     }
 
-    /**
-     * Updates whether a node is reachable. The transport reports a node as reachable as soon as another connection
-     * attempt is allowed, so an unreachable node must also have sent a heartbeat. A draining node is expected to
-     * disconnect, and never counts as unreachable.
-     */
-    private void updateReachability(NodeBreaker breaker, boolean hasReport) {
+    /** Updates whether a node is reachable. A draining node is expected to disconnect, and never counts as unreachable. */
+    private void updateReachability(NodeBreaker breaker) {
         ClusterView current = view.get();
         boolean leaving = current.members().stream()
                 .anyMatch(node -> node.isSameProcessAs(breaker.node()) && node.state() == NodeState.DRAINING);
         if (!isReachable(breaker.node(), current.self()) && !leaving) {
             breaker.markUnreachable();
             idleSleep.wake();
-        } else if (hasReport || leaving || !breaker.isUnreachable()) {
+        } else {
             breaker.markReachable();
         }
     }

@@ -18,8 +18,8 @@ public interface NodeHealthGate {
     /** Returns the nodes that may get the next call. */
     List<Node> admitNodes(List<Node> nodes);
 
-    /** Returns the nodes to use when no node is admitted: the reachable nodes, or all nodes if none is reachable. */
-    List<Node> fallbackNodes(List<Node> nodes);
+    /** Returns the reachable nodes, or all nodes if none is reachable. */
+    List<Node> preferReachable(List<Node> nodes);
 
     /** Returns whether all slots of the task were taken at the last heartbeat of the node. */
     boolean isFull(Node node, String task);

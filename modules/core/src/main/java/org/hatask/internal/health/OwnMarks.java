@@ -54,7 +54,7 @@ public final class OwnMarks {
      *
      * @param attempts the open attempts of {@code MASTER} tasks
      * @param unfit why this node should get no work, or null
-     * @param isolated whether this node is cut off from more than half of the members
+     * @param isolated whether this node is cut off from most of its peers
      * @param now the time in monotonic nanoseconds
      */
     public NodeMarks next(

@@ -3,7 +3,9 @@ package org.hatask.internal.health;
 import static org.hatask.internal.cluster.NodeMarks.ALL_TASKS;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -111,6 +113,11 @@ public final class Verdict {
         return !marksOf(node).avoidsWork() && streakForTrials(node, task).isTrialDue(task, nanoTime.getAsLong())
                 ? Answer.TRIAL
                 : Answer.YIELD;
+    }
+
+    /** Returns the reachable node with the least severe marks. As the only alternative, it gives the same answers as all these nodes. */
+    public Optional<Node> leastMarked(TaskDefinition task, Stream<Node> nodes) {
+        return nodes.filter(this::isReachable).min(Comparator.comparingInt(node -> severity(node, task)));
     }
 
     /** Uses up the trial, and starts a longer pause. */

@@ -11,8 +11,8 @@
  *   <tr><th>verdict <th>evidence <th>effect <th>end
  *   <tr><th>unreachable ({@code NodeBreaker})
  *       <td>Connections have failed, or heartbeats have been missing, for 1s. Never a draining node.
- *       <td>Gets calls only to try a new connection, or if no node is reachable.
- *       <td>A heartbeat arrives over an open link.
+ *       <td>Gets calls only if no node is reachable.
+ *       <td>A link opens.
  *   <tr><th>sick ({@code NodeBreaker})
  *       <td>Too many of this node's calls were lost or have timed out ({@code FailureSettings}), or one call has used up a long
  *           timeout. A timeout does not count if the task hangs on the other nodes too. Or an operator has forced the circuit breaker open.

@@ -60,8 +60,8 @@ final class Link {
     /** A call is followed by a ping if the link has received nothing for this time. So a busy or idle link sends no pings. */
     static final Duration PING_AFTER = Duration.ofMillis(50);
 
-    /** How much longer than a round trip the response to a ping may take. Outlasts a usual garbage collection. */
-    static final Duration PING_TOLERANCE = Duration.ofMillis(150);
+    /** How much later than expected a heartbeat or the response to a ping may arrive. Outlasts a usual garbage collection. */
+    static final Duration TOLERANCE = Duration.ofMillis(150);
 
     /** The peer is late while a round trip takes longer. The time that it counts for its calls does not show a slow link. */
     static final Duration SLOW_ROUND_TRIP = Duration.ofSeconds(1);
@@ -246,10 +246,12 @@ final class Link {
         return lastPingNanos - lastReceivedNanos > 0;
     }
 
-    /** Returns whether the link is slow, or the response to a ping is overdue. Unread data counts as a response. */
+    /** Returns whether the link is slow, or a heartbeat or the response to a ping is overdue. Unread data counts as received. */
     boolean isLate() {
+        long now = nanoTime.getAsLong();
         boolean isOverdue =
-                isPingUnanswered() && nanoTime.getAsLong() - lastPingNanos > roundTripNanos + PING_TOLERANCE.toNanos();
+                now - lastReceivedNanos > settings.heartbeatInterval().toNanos() + TOLERANCE.toNanos()
+                        || (isPingUnanswered() && now - lastPingNanos > roundTripNanos + TOLERANCE.toNanos());
         return roundTripNanos > SLOW_ROUND_TRIP.toNanos() || (isOverdue && !wire.hasUnreadData());
     }
 

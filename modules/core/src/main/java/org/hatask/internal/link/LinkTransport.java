@@ -118,7 +118,7 @@ public final class LinkTransport implements AutoCloseable {
         monitor.tick(now);
         acceptor.expireHandshakes(now);
         servedCalls.expire(now);
-        if (registry.peers().values().stream().anyMatch(peer -> !peer.isReachable(now))) {
+        if (registry.peers().values().stream().anyMatch(peer -> !peer.isReachable())) {
             idleSleep.wake();
         }
     }
@@ -187,15 +187,15 @@ public final class LinkTransport implements AutoCloseable {
     }
 
     /**
-     * Returns false if the last attempt to reach the node failed. After a short backoff the node counts as reachable again, so that a
-     * call retries the connection.
+     * Returns false from a failed attempt to reach the node until a link opens. The {@link PeerMonitor} keeps dialling such a member, so
+     * no call has to test the connection.
      */
     public boolean isReachable(Node target) {
         PeerLinks peer = registry.peers().get(PeerId.of(target));
-        return peer == null || peer.isReachable(System.nanoTime());
+        return peer == null || peer.isReachable();
     }
 
-    /** Returns whether the node is <em>late</em>, because the link for calls to it is slow or has an overdue ping. */
+    /** Returns whether the node is <em>late</em>, because the link for calls to it is slow, or has an overdue ping or heartbeat. */
     public boolean isLate(Node target) {
         PeerLinks peer = registry.peers().get(PeerId.of(target));
         Link link = peer == null ? null : peer.firstOpen();

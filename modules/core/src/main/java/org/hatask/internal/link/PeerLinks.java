@@ -209,15 +209,8 @@ final class PeerLinks {
         peerLeaving = true;
     }
 
-    synchronized boolean isReachable(long now) {
-        if (peerLeaving) {
-            return false;
-        }
-        if (firstOpen() != null || unreachableReason == null) {
-            return true;
-        }
-        // During a new dial the peer stays unreachable, so that only one call waits for the dial.
-        return !dialling && now - backoffEndNanos >= 0;
+    synchronized boolean isReachable() {
+        return !peerLeaving && (unreachableReason == null || firstOpen() != null);
     }
 
     /** Returns whether the peer is stopping or has refused a connection. A timeout does not count, because the peer may recover. */

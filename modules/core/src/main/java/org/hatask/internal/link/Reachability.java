@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * failure that lasts longer is therefore logged, and published in the coordination store. The unreachable node reads the
  * report there, which works without any link.
  *
- * <p>A node is <em>isolated</em> if such failures leave it without a link to more than half of the members that accept links.
+ * <p>A node is <em>isolated</em> if such failures leave it without a link to most of its peers that accept links, and to at least two.
  *
  * <p>The coordination thread checks once a second and owns the state. Other threads read an immutable result.
  */
@@ -148,17 +148,21 @@ public final class Reachability {
      */
     private void updateIsolation(Node self, List<Node> others, Set<String> failingPeers) {
         List<Node> peers = others.stream().filter(Node::acceptsLinks).toList();
-        List<String> unlinked = peers.stream()
-                .filter(peer -> !transport.hasLink(peer))
-                .map(Node::id)
+        List<Node> unlinked =
+                peers.stream().filter(peer -> !transport.hasLink(peer)).toList();
+        List<Node> cutOff = unlinked.stream()
+                .filter(peer -> failingPeers.contains(peer.id()))
                 .toList();
-        List<String> cutOff = unlinked.stream().filter(failingPeers::contains).toList();
-        if (!isolated && cutOff.size() * 2 > peers.size() + 1) {
+        // If exactly half of the members are isolated, marking the other half too would let an isolated node be
+        // elected.
+        boolean isBetterHalf = cutOff.size() * 2 == peers.size() + 1
+                && cutOff.stream().allMatch(peer -> peer.marks().backingOff());
+        if (!isolated && cutOff.size() >= 2 && cutOff.size() * 2 > peers.size() && !isBetterHalf) {
             isolated = true;
             log.info(
                     "Node {} has no link to {}. Until its links work, it is elected only as the last resort",
                     self.id(),
-                    cutOff);
+                    cutOff.stream().map(Node::id).toList());
         } else if (isolated && !peers.isEmpty() && unlinked.size() * 2 <= peers.size()) {
             isolated = false;
             log.info("Node {} has links again, and is no longer the last resort in elections", self.id());

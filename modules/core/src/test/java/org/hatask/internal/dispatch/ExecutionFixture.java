@@ -106,7 +106,16 @@ abstract class ExecutionFixture {
      */
     long nanos = Long.MAX_VALUE - Duration.ofSeconds(5).toNanos();
 
-    final Verdict verdict = new Verdict(() -> view, fitness, () -> nanos);
+    /** Counts the work of the verdict, which reads the view for each mark. */
+    int viewReads;
+
+    final Verdict verdict = new Verdict(
+            () -> {
+                viewReads++;
+                return view;
+            },
+            fitness,
+            () -> nanos);
     RetryBudget budget = new RetryBudget(0, 1000, () -> nanos);
     final RecordingObserver recorder = new RecordingObserver();
     private final KeyQueues keyQueues = new KeyQueues(2);

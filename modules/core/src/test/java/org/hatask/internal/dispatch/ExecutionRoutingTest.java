@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
@@ -19,6 +20,8 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeBuilder;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.OperatorCommands;
@@ -360,5 +363,31 @@ class ExecutionRoutingTest extends ExecutionFixture {
                 new CompletableFuture<>());
 
         assertThat(tried(execution("any").next()).node()).isEqualTo(n2);
+    }
+
+    @Test
+    void aCallWaitsForABusyNodeRatherThanDialAnUnreachableOne() {
+        fitness.unreachable.addAll(List.of("n1", "n3"));
+        fitness.unhealthy.addAll(List.of("n1", "n3"));
+
+        assertThat(allEndWith(execution("any"), busy(Duration.ofSeconds(1)))).containsOnly("n2");
+    }
+
+    @Test
+    void theChoiceAmongNodesThatAllFailTakesLinearTime() {
+        assertThat(viewReadsOfOneChoice(100)).isLessThan(15 * viewReadsOfOneChoice(10));
+    }
+
+    private int viewReadsOfOneChoice(int nodes) {
+        NodeMarks failing = new NodeMarks(false, null, Map.of("bean.any", "fails"), null, false, Map.of(), List.of());
+        view = view(
+                null,
+                IntStream.range(0, nodes)
+                        .mapToObj(
+                                i -> NodeBuilder.aNode("m" + i, "m" + i).build().withMarks(failing))
+                        .toArray(Node[]::new));
+        viewReads = 0;
+        tried(execution("any").next());
+        return viewReads;
     }
 }

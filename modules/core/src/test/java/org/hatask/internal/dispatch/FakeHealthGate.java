@@ -29,8 +29,10 @@ public final class FakeHealthGate implements NodeHealthGate {
     }
 
     @Override
-    public List<Node> fallbackNodes(List<Node> nodes) {
-        return nodes;
+    public List<Node> preferReachable(List<Node> nodes) {
+        List<Node> reachable =
+                nodes.stream().filter(node -> !unreachable.contains(node.id())).toList();
+        return reachable.isEmpty() ? nodes : reachable;
     }
 
     @Override

@@ -134,19 +134,14 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void anUnreachableNodeStaysUnreachableUntilItSendsAReport() {
+    void anUnreachableNodeStaysUnreachableUntilALinkOpens() {
         fixture.unreachable.add("n2");
         assertThat(fixture.admittedIds()).as("at once").containsExactly("n1", "n3");
         assertThat(fixture.advanceSeconds(1).status("n2").name())
                 .as("when the condition persists")
                 .isEqualTo("UNREACHABLE");
 
-        // The backoff is over, but no dial has succeeded yet.
         fixture.unreachable.remove("n2");
-        fixture.silent.add("n2");
-        assertThat(fixture.advanceSeconds(1).status("n2").name()).isEqualTo("UNREACHABLE");
-
-        fixture.silent.clear();
         assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
     }
 }

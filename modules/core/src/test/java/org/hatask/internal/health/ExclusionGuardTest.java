@@ -139,7 +139,7 @@ class ExclusionGuardTest {
         List<Node> only = List.of(fixture.node("n2"));
 
         assertThat(fixture.health.admitNodes(only)).isEmpty();
-        assertThat(fixture.health.fallbackNodes(only)).isEqualTo(only);
+        assertThat(fixture.health.preferReachable(only)).isEqualTo(only);
         assertThat(fixture.health.startAttempt(only.get(0), fixture.attempt(QUOTE), null, true, fixture.nanos))
                 .isNotNull();
     }

@@ -72,9 +72,6 @@ final class HealthFixture implements HealthListener {
 
     final Set<String> unreachable = new HashSet<>();
 
-    /** The ids of the nodes that are reachable, but have sent no heartbeat. */
-    final Set<String> silent = new HashSet<>();
-
     /** The tasks that the heartbeats list, by node id. */
     final Map<String, List<String>> overloaded = new HashMap<>();
 
@@ -177,7 +174,7 @@ final class HealthFixture implements HealthListener {
 
     private List<HealthReport> heartbeats() {
         return members.stream()
-                .filter(node -> !unreachable.contains(node.id()) && !silent.contains(node.id()))
+                .filter(node -> !unreachable.contains(node.id()))
                 .map(node -> new HealthReport(
                         node.id(),
                         node.incarnation(),

@@ -207,9 +207,9 @@ class LinkTest {
         long roundTrip = Duration.ofMillis(roundTripMillis).toNanos();
         now += roundTrip;
         receive(link, new Frame.Heartbeat(NodeReport.capture(0, List.of()), new Frame.RoundTripTimestamps(1, 1, 0)));
-        callAfter(Duration.ofSeconds(1), link);
+        callAfter(Duration.ofMillis(100), link);
 
-        now += roundTrip + Link.PING_TOLERANCE.toNanos();
+        now += roundTrip + Link.TOLERANCE.toNanos();
         assertThat(link.isLate()).isFalse();
         now++;
         assertThat(link.isLate()).isTrue();
@@ -218,6 +218,17 @@ class LinkTest {
         now += Duration.ofSeconds(1).toNanos();
         assertThat(link.isLate()).isFalse();
         assertThat(link.isOpen()).isTrue();
+    }
+
+    @Test
+    void aPeerIsLateWithoutACallWhileItsHeartbeatIsOverdue() {
+        Link link = link();
+
+        now += Duration.ofSeconds(1).plus(Link.TOLERANCE).toNanos();
+        assertThat(link.isLate()).isFalse();
+        now++;
+        assertThat(link.isLate()).isTrue();
+        assertThat(sent).isEmpty();
     }
 
     @ParameterizedTest

@@ -328,7 +328,6 @@ class LinkTransportTest {
         CompletableFuture<Outcome> sent = a.call(behindProxy, "x");
         await().until(() -> b.tasks.executed.size() == 1);
 
-        // Check immediately, because the backoff lasts only one second.
         CompletableFuture<Boolean> reachable = sent.thenApply(outcome -> a.transport.isReachable(behindProxy));
         String large = "x".repeat(12 * 1024 * 1024);
 
@@ -393,7 +392,7 @@ class LinkTransportTest {
 
     @Test
     @Extended
-    void redialingASilentPeerBlocksNoOtherCall() {
+    void aSilentPeerStaysUnreachableAfterTheBackoff() {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
         TcpProxy proxy = keep(new TcpProxy(b.port()));
@@ -403,12 +402,9 @@ class LinkTransportTest {
         // This call returns after the backoff has started. The link closes slightly earlier.
         TestTasks.get(a.call(behindProxy, "in vain"));
         await().until(() -> a.transport.links().isEmpty());
-        await().until(() -> a.transport.isReachable(behindProxy));
 
-        CompletableFuture<Outcome> again = a.call(behindProxy, "y");
-
-        assertThat(a.transport.isReachable(behindProxy)).isFalse();
-        assertThat(TestTasks.get(again)).isInstanceOf(Outcome.NotSent.class);
+        // Well after the backoff, when a call would have to wait for the next dial.
+        await().during(Duration.ofSeconds(2)).until(() -> !a.transport.isReachable(behindProxy));
     }
 
     @Test
@@ -506,7 +502,6 @@ class LinkTransportTest {
 
         awaitAvoided(a, nobody);
         assertThat(a.transport.isGone(nobody)).isTrue();
-        await().until(() -> a.transport.isReachable(nobody));
     }
 
     /** Makes another failing call, because the backoff may be over, and then expects the node to be avoided. */

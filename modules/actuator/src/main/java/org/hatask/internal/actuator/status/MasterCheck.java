@@ -89,7 +89,10 @@ final class MasterCheck implements Check {
                 node.id(),
                 role + " and cannot be reached" + (link == null ? "" : " " + link.text()),
                 node.health().since(),
-                NodeCheck.remedyIfUnreachable(link, remedy, "The node is running and stays master. "));
+                NodeCheck.remedyIfUnreachable(
+                        link,
+                        remedy,
+                        "The node is running, and stays master until you promote a node that the others can reach. "));
     }
 
     private static String noMasterRemedy(StatusInput input) {
