@@ -47,6 +47,7 @@
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-cache</artifactId>
         </exclusion>
+        <!-- If this jar is present, the application has declared the load balancer itself; see SpringCloudUse. -->
         <exclusion>
           <groupId>com.stoyanr</groupId>
           <artifactId>evictor</artifactId>

@@ -185,17 +185,17 @@ class HaAutoConfigurationTest {
 
     @Test
     void slowAfterIsFixedOnlyIfItIsSet() {
-        assertSlowAfterAlone(30);
-        assertSlowAfterAlone(1, "ha.failure-detection.slow-after=1s");
+        assertSlowAfterIsSet(false);
+        assertSlowAfterIsSet(true, "ha.failure-detection.slow-after=1s");
     }
 
-    private void assertSlowAfterAlone(int seconds, String... properties) {
+    private void assertSlowAfterIsSet(boolean isSet, String... properties) {
         runner.withUserConfiguration(WithDesk.class)
                 .withPropertyValues(properties)
                 .run(context -> {
                     TaskRegistry tasks = context.getBean(Engine.class).tasks();
-                    assertThat(tasks.find("desk.any").orElseThrow().direct().slowAfterAlone())
-                            .hasSeconds(seconds);
+                    assertThat(tasks.find("desk.any").orElseThrow().direct().slowAfterIsSet())
+                            .isEqualTo(isSet);
                 });
     }
 

@@ -22,20 +22,20 @@ import org.springframework.util.ClassUtils;
  * Tells which parts of Spring Cloud the application uses itself. The starter brings Context, Commons and LoadBalancer, so their presence
  * shows nothing. HA Task needs only the factory of load balancers.
  *
- * @param commons whether Context and Commons are on. They stay on when in doubt, because a library that needs them fails without them,
+ * @param contextAndCommons whether Context and Commons are on. They stay on when in doubt, because a library that needs them fails without them,
  *     while they add only health entries and endpoints to another application
  * @param loadBalancer whether the load balancer applies to HTTP clients. It needs a sign of use, because it takes the host of some
  *     clients' URLs for the name of a service
  */
-record SpringCloudUse(boolean commons, boolean loadBalancer) {
+record SpringCloudUse(boolean contextAndCommons, boolean loadBalancer) {
 
     private static final String CLOUD = "org.springframework.cloud.";
 
     /** The auto-configurations in the jars that the starter brings. */
-    private static final Pattern ADDED =
+    private static final Pattern BROUGHT_BY_STARTER =
             Pattern.compile(CLOUD + "(autoconfigure|client|commons|configuration|loadbalancer)\\..*");
 
-    /** The added auto-configurations that apply the factory of load balancers to HTTP clients. */
+    /** Those that give HTTP clients a load balancer. The others in {@code client.loadbalancer} act only on the beans of these. */
     private static final Pattern BALANCING =
             Pattern.compile(CLOUD + "(loadbalancer|client\\.loadbalancer\\.reactive)\\..*");
 
@@ -50,7 +50,7 @@ record SpringCloudUse(boolean commons, boolean loadBalancer) {
     static SpringCloudUse find(
             List<String> autoConfigurations, Environment environment, ConfigurableListableBeanFactory beans) {
         List<String> foreign = autoConfigurations.stream()
-                .filter(ADDED.asMatchPredicate().negate())
+                .filter(BROUGHT_BY_STARTER.asMatchPredicate().negate())
                 .toList();
         List<AnnotationMetadata> components = Arrays.stream(beans.getBeanDefinitionNames())
                 .map(beans::getBeanDefinition)
@@ -64,15 +64,16 @@ record SpringCloudUse(boolean commons, boolean loadBalancer) {
                 || foreign.stream().anyMatch(DISCOVERY_LIBRARY.asMatchPredicate())
                 || HaDefaults.hasProperties(environment, "spring.cloud.discovery.client.simple.instances")
                 || components.stream()
-                        .anyMatch(component -> asksForBalancer(component) || listsInstances(component, loader));
-        boolean commons = loadBalancer
+                        .anyMatch(
+                                component -> asksForBalancer(component) || providesServiceInstances(component, loader));
+        boolean contextAndCommons = loadBalancer
                 || hasCloudStarter()
                 || foreign.stream().anyMatch(CLOUD_LIBRARY.asMatchPredicate())
                 || HaDefaults.hasProperties(environment, "spring.cloud.discovery")
                 || HaDefaults.hasProperties(environment, "management.endpoint.refresh")
                 || HaDefaults.exposes(environment, "refresh")
                 || components.stream().anyMatch(component -> uses(component, "context.config.annotation.RefreshScope"));
-        return new SpringCloudUse(commons, loadBalancer);
+        return new SpringCloudUse(contextAndCommons, loadBalancer);
     }
 
     /** Returns whether the application has {@code spring-cloud-starter}, which our starter excludes. */
@@ -91,7 +92,10 @@ record SpringCloudUse(boolean commons, boolean loadBalancer) {
             default ->
                 BALANCING.matcher(autoConfiguration).matches()
                         ? loadBalancer
-                        : commons || !ADDED.matcher(autoConfiguration).matches();
+                        : contextAndCommons
+                                || !BROUGHT_BY_STARTER
+                                        .matcher(autoConfiguration)
+                                        .matches();
         };
     }
 
@@ -104,7 +108,7 @@ record SpringCloudUse(boolean commons, boolean loadBalancer) {
     }
 
     /** Returns whether the component, or one of its {@code @Bean} methods, provides the instances of services. */
-    private static boolean listsInstances(AnnotationMetadata component, @Nullable ClassLoader loader) {
+    private static boolean providesServiceInstances(AnnotationMetadata component, @Nullable ClassLoader loader) {
         return Stream.concat(
                         Stream.of(component.getClassName()),
                         component.getAnnotatedMethods(Bean.class.getName()).stream()

@@ -18,13 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record DirectSettings(Duration timeout, Duration slowAfter, boolean slowAfterIsSet, boolean fansOut) {
 
-    private static final Duration SLOW_AFTER_ALONE = Duration.ofSeconds(30);
-
-    /** Returns the duration after which an attempt counts as slow without a comparison with other nodes. */
-    public Duration slowAfterAlone() {
-        return slowAfterIsSet ? slowAfter : Durations.max(slowAfter, SLOW_AFTER_ALONE);
-    }
-
     static DirectSettings read(TaskMethod task, TaskDefaults defaults, boolean isOrdered) {
         Duration timeout = task.timeout();
         Duration slowAfter = task.slowAfter();

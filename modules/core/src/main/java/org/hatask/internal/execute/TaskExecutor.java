@@ -14,7 +14,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.hatask.BatchResult;
 import org.hatask.internal.attempt.ArgumentSource;
 import org.hatask.internal.attempt.Attempt;
@@ -40,7 +39,6 @@ import org.hatask.internal.execute.pool.TaskPools;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.supervision.IdleSleep;
 import org.hatask.internal.supervision.Timeouts;
-import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -553,41 +551,16 @@ public final class TaskExecutor implements AutoCloseable {
         return threads.fullTasks();
     }
 
-    /** Returns the <em>overloaded</em> tasks: calls wait for a thread, although the runs are not slow. */
+    /** Returns the <em>overloaded</em> tasks: those with attempts that wait for a thread. */
     public List<String> overloadedTasks() {
         if (queued() == 0) {
             return List.of();
         }
-        return attempts.all().stream().collect(Collectors.groupingBy(RunningAttempt::task)).entrySet().stream()
-                .filter(task -> isOverloaded(task.getValue()))
-                .map(Map.Entry::getKey)
+        return attempts.all().stream()
+                .filter(RunningAttempt::isWaiting)
+                .map(RunningAttempt::task)
+                .distinct()
                 .toList();
-    }
-
-    /** Checks the finished runs to detect a slow task, and the current runs to detect a hanging one. */
-    private boolean isOverloaded(List<RunningAttempt> attemptsOfTask) {
-        TaskDefinition task = attemptsOfTask.get(0).details().task();
-        Duration usual = usualDuration(task.name());
-        long running = attemptsOfTask.stream()
-                .filter(attempt -> attempt.stopState().hasStarted())
-                .count();
-        Duration slowAfter = slowAfter(task, usual);
-        long slow = attemptsOfTask.stream()
-                .filter(attempt -> attempt.runningFor().compareTo(slowAfter) > 0)
-                .count();
-        return attemptsOfTask.stream().anyMatch(RunningAttempt::isWaiting)
-                && (usual == null || usual.compareTo(slowAfter) <= 0)
-                && slow <= running / 2;
-    }
-
-    /** The calls of a hot key queue on one node, so their queue says nothing about the node, however long each call usually takes. */
-    private static Duration slowAfter(TaskDefinition task, @Nullable Duration usual) {
-        Duration alone = task.direct().slowAfterAlone();
-        return usual == null
-                        || task.direct().slowAfterIsSet()
-                        || !task.placement().followsKey()
-                ? alone
-                : Durations.max(alone, usual.multipliedBy(2));
     }
 
     /** Returns how many attempts of one task may wait for a thread. */

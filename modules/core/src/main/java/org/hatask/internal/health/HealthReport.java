@@ -6,14 +6,12 @@ import org.hatask.internal.attempt.CallCounts;
 /**
  * The health data from the latest heartbeat of a node with an open link.
  *
- * @param nodeId the id of the node
  * @param incarnation the incarnation of the node
- * @param overloaded the tasks whose calls wait for a thread on the node, although their runs are not slow
+ * @param overloaded the tasks whose calls wait for a thread on the node
  * @param full the tasks without a free slot on the node
  * @param calls the node's recent direct calls, for each task
  */
-public record HealthReport(
-        String nodeId, String incarnation, List<String> overloaded, List<String> full, List<CallCounts> calls) {
+public record HealthReport(String incarnation, List<String> overloaded, List<String> full, List<CallCounts> calls) {
 
     public HealthReport {
         overloaded = List.copyOf(overloaded);

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +74,7 @@ public final class NodeHealth implements NodeHealthGate {
     /** The reports at the last tick, by incarnation. */
     private volatile Map<String, HealthReport> lastReports = Map.of();
 
-    /** The incarnations of the sick and the slow nodes that calls avoid. */
+    /** The incarnations of the slow nodes that calls avoid. */
     private volatile Set<String> avoided = Set.of();
 
     private volatile boolean panic;
@@ -129,7 +130,7 @@ public final class NodeHealth implements NodeHealthGate {
         return report != null && report.full().contains(task);
     }
 
-    /** Returns whether calls should prefer other nodes, because the node is slow or sick, and not too many nodes are. */
+    /** Returns whether calls should prefer other nodes, because the node is slow, and not too many nodes are slow or sick. */
     public boolean isAvoided(Node node) {
         return avoided.contains(node.incarnation());
     }
@@ -385,7 +386,11 @@ public final class NodeHealth implements NodeHealthGate {
         ExclusionDecision decision = ExclusionGuard.decide(living, settings.maxExcluded());
         breakers.forEach((incarnation, breaker) ->
                 breaker.setExcluded(decision.excluded().contains(incarnation)));
-        avoided = ExclusionGuard.decide(withSlowNodes, settings.maxExcluded()).excluded();
+        Set<String> slowNodesToAvoid = new HashSet<>(
+                ExclusionGuard.decide(withSlowNodes, settings.maxExcluded()).excluded());
+        // The circuit breaker of a sick node decides alone, because that node must get its probes.
+        slowNodesToAvoid.removeAll(decision.excluded());
+        avoided = slowNodesToAvoid;
         boolean mostAreSlow = 2 * slow.size() > living.size() && slow.stream().anyMatch(Slowness::isReported);
         if ((decision.panic() || mostAreSlow) != panic) {
             panic = !panic;

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The {@linkplain org.hatask.internal.health package} defines the terms. A node is excluded only while a reachable
  * alternative has less severe marks. So a task that fails everywhere excludes no node, and one node always remains. The circuit breakers
- * of {@link NodeHealth} then choose among the remaining nodes, because a slow node is better than a failing one.
+ * of {@link NodeHealth} then choose among the remaining nodes, because a sick node is better than a failing one.
  *
  * <p>Thread-safe. Has no thread, and does not block.
  */

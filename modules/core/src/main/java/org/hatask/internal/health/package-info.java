@@ -28,7 +28,7 @@
  *       <td>Calls prefer other nodes with room, within the limits of the {@code ExclusionGuard}.
  *       <td>The counts age out.
  *   <tr><th>overloaded ({@code NodeHealth})
- *       <td>Calls wait for a slot, at this caller or on the node. Or calls without slots wait for a thread although the runs are not slow.
+ *       <td>Calls wait for a slot, at this caller or on the node. Or calls without slots wait for a thread.
  *       <td>None.
  *       <td>The evidence ends.
  *   <tr><th>starting ({@code OwnMarks})

@@ -41,16 +41,11 @@ record HealthReports(Executor eventExecutor, ClusterEvents events) implements He
         }
         List<HealthReport> reports = new ArrayList<>();
         reports.add(new HealthReport(
-                self.id(),
-                self.incarnation(),
-                executor.overloadedTasks(),
-                executor.fullTasks(),
-                calls.counts(System.nanoTime())));
+                self.incarnation(), executor.overloadedTasks(), executor.fullTasks(), calls.counts(System.nanoTime())));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {
-                reports.add(new HealthReport(
-                        link.nodeId(), incarnation, report.overloaded(), report.full(), report.calls()));
+                reports.add(new HealthReport(incarnation, report.overloaded(), report.full(), report.calls()));
             }
         });
         return reports;

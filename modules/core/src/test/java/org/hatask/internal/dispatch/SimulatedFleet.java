@@ -254,7 +254,7 @@ final class SimulatedFleet extends SimulatedClock {
             if (state != State.FROZEN) {
                 List<String> overloaded = queue.isEmpty() ? List.of() : List.of(task.name());
                 List<String> full = running.size() < slots ? List.of() : List.of(task.name());
-                report = new HealthReport(node.id(), node.incarnation(), overloaded, full, counter.counts(now));
+                report = new HealthReport(node.incarnation(), overloaded, full, counter.counts(now));
             }
         }
 

@@ -30,12 +30,11 @@ import org.mockito.Mockito;
 class TaskExecutorQueueTest extends TaskExecutorFixture {
 
     @Test
-    void aTaskWithAQueueIsOverloadedUnlessItsRunsHangOrAreSlow() {
-        frozenNanos = System.nanoTime();
+    void aTaskIsOverloadedWhileItsCallsWaitForAThread() {
         Semaphore permits = new Semaphore(0);
         AtomicInteger starts = new AtomicInteger();
         int localThreads = 200;
-        for (int i = 0; i <= 2 * localThreads; i++) {
+        for (int i = 0; i <= localThreads; i++) {
             local(attempt("later", Duration.ofHours(1), 0), () -> {
                 starts.incrementAndGet();
                 permits.acquire();
@@ -45,40 +44,9 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
         await().until(() -> starts.get() == localThreads);
         assertThat(executor.overloadedTasks()).containsExactly("bean.later");
 
-        frozenNanos += Duration.ofSeconds(2).toNanos();
-        assertThat(executor.overloadedTasks()).as("the current runs are long").containsExactly("bean.later");
-
-        frozenNanos += Duration.ofSeconds(29).toNanos();
-        assertThat(executor.overloadedTasks()).as("the current runs hang").isEmpty();
-
-        permits.release(localThreads);
-        await().until(() -> starts.get() == 2 * localThreads);
-        assertThat(executor.queued()).isOne();
-        assertThat(executor.overloadedTasks()).as("the finished runs were slow").isEmpty();
-    }
-
-    @Test
-    void theQueueOfAHotKeyIsAnOverloadHoweverLongItsRunsUsuallyTake() {
-        frozenNanos = System.nanoTime();
-        Semaphore permits = new Semaphore(0);
-        AtomicInteger starts = new AtomicInteger();
-        for (int i = 0; i < 3; i++) {
-            local(attempt("byKey", Duration.ofHours(1), 0), () -> {
-                starts.incrementAndGet();
-                permits.acquire();
-                return null;
-            });
-        }
-        await().until(() -> starts.get() == 1);
-        frozenNanos += Duration.ofSeconds(40).toNanos();
         permits.release();
-        await().until(() -> starts.get() == 2 && executor.usualDuration("bean.byKey") != null);
 
-        frozenNanos += Duration.ofSeconds(40).toNanos();
-        assertThat(executor.overloadedTasks()).containsExactly("bean.byKey");
-
-        frozenNanos += Duration.ofSeconds(41).toNanos();
-        assertThat(executor.overloadedTasks()).as("the current run hangs").isEmpty();
+        await().until(() -> executor.overloadedTasks().isEmpty());
     }
 
     /** Submits remote attempts until the node refuses one as busy, and returns how many the node has accepted. */

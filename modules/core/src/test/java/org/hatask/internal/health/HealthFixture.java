@@ -176,7 +176,6 @@ final class HealthFixture implements HealthListener {
         return members.stream()
                 .filter(node -> !unreachable.contains(node.id()))
                 .map(node -> new HealthReport(
-                        node.id(),
                         node.incarnation(),
                         overloaded.getOrDefault(node.id(), List.of()),
                         full.getOrDefault(node.id(), List.of()),

@@ -187,6 +187,7 @@ class OnlineFailureDetectionTest {
         assertThat(fixture.status("n2")).isEqualTo(PROBING);
         assertThat(fixture.reason("n2")).startsWith("its quarantine is over; the cause was: 10 of 10 calls");
         assertThat(fixture.admittedIds()).contains("n2");
+        assertThat(fixture.avoidedIds()).isEmpty();
 
         fixture.calls(5, "n2", USUAL, SUCCEEDED);
         assertThat(fixture.status("n2")).isEqualTo(UP);

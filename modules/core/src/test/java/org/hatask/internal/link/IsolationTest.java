@@ -1,6 +1,5 @@
 package org.hatask.internal.link;
 
-import org.hatask.support.Extended;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,6 +12,7 @@ import org.hatask.internal.cluster.LinkReports;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

@@ -109,8 +109,8 @@ class NeighboursTest {
     @EnumSource(names = {"NACOS_DISCOVERY", "EUREKA", "GATEWAY_WEBFLUX"})
     void twoNodesShareTheCallsOfATask(Neighbour neighbour) throws Exception {
         String[] arguments = {"--spring.profiles.active=tasks", "--ha.cluster=" + neighbour};
-        try (Node first = Node.start(neighbour, true, arguments);
-                Node second = Node.start(neighbour, true, arguments)) {
+        try (RunningApplication first = RunningApplication.start(neighbour, true, arguments);
+                RunningApplication second = RunningApplication.start(neighbour, true, arguments)) {
             assertThat(first.facts()).contains("executingNodes: 2");
             assertThat(second.facts()).contains("executingNodes: 2");
         }
@@ -145,7 +145,7 @@ class NeighboursTest {
     /** Starts the application, and returns the facts that it prints and that a request can show. */
     private static Set<String> describe(Neighbour neighbour, boolean withStarter, String... arguments)
             throws Exception {
-        try (Node node = Node.start(neighbour, withStarter, arguments)) {
+        try (RunningApplication node = RunningApplication.start(neighbour, withStarter, arguments)) {
             Set<String> facts = node.facts();
             node.json("/actuator").path("_links").fieldNames().forEachRemaining(id -> facts.add("endpoint " + id));
             node.json("/actuator/health")
@@ -159,9 +159,9 @@ class NeighboursTest {
         }
     }
 
-    private record Node(JavaProcess process, int port) implements AutoCloseable {
+    private record RunningApplication(JavaProcess process, int port) implements AutoCloseable {
 
-        static Node start(Neighbour neighbour, boolean withStarter, String... arguments) throws IOException {
+        static RunningApplication start(Neighbour neighbour, boolean withStarter, String... arguments) throws IOException {
             String name = ClassPaths.name(neighbour, withStarter);
             Path directory = Files.createTempDirectory(name + "-");
             List<Path> classPath = new ArrayList<>(List.of(Path.of("target", "test-classes")));
@@ -191,7 +191,7 @@ class NeighboursTest {
                     .arguments(neighbour.project.properties)
                     .arguments(arguments)
                     .start();
-            return new Node(process, port);
+            return new RunningApplication(process, port);
         }
 
         Set<String> facts() {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A <em>group</em> is a separate mastership. Each <em>partition</em> of a group has one master, its owner.
  *   <li>A <em>call</em> is one invocation of a task, and an <em>attempt</em> is one try to execute the call on one node.
  *   <li>A <em>drained</em> node was taken out of service by an operator. A node is <em>sick</em> if too many calls to it
- *       are slow or unanswered. An attempt is <em>overdue</em> if it keeps running after its timeout.
+ *       are lost or time out. An attempt is <em>overdue</em> if it keeps running after its timeout.
  * </ul>
  *
  * @param now the time of the report, by this node's clock

@@ -111,11 +111,7 @@ final class SimulatedNode implements HealthListener {
     private HealthReport heartbeat() {
         Node self = member.view().self();
         return new HealthReport(
-                self.id(),
-                self.incarnation(),
-                member.overloadedTasks(),
-                member.fullTasks(),
-                calls.counts(cluster.now()));
+                self.incarnation(), member.overloadedTasks(), member.fullTasks(), calls.counts(cluster.now()));
     }
 
     /** Stands for {@code HealthTimer}. */

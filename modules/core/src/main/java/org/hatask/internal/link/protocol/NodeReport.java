@@ -14,7 +14,7 @@ import org.hatask.internal.attempt.CallCounts;
  * @param heapMax the maximum heap in bytes
  * @param inFlight the number of running and queued attempts
  * @param running the running attempts, truncated to {@value #MAX_RUNNING}
- * @param overloaded the tasks whose calls wait for a thread although their runs are not slow, truncated to
+ * @param overloaded the tasks whose calls wait for a thread, truncated to
  *     {@value #MAX_RUNNING}
  * @param full the tasks without a free slot, truncated to {@value #MAX_RUNNING}
  * @param epoch the epoch in which the node holds a valid master lease, 0 if the node is not master, or negative if not
