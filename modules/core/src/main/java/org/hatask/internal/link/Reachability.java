@@ -153,11 +153,10 @@ public final class Reachability {
         List<Node> cutOff = unlinked.stream()
                 .filter(peer -> failingPeers.contains(peer.id()))
                 .toList();
-        // If exactly half of the members are isolated, marking the other half too would let an isolated node be
-        // elected.
-        boolean isBetterHalf = cutOff.size() * 2 == peers.size() + 1
+        // Marking both halves would let the election choose a node of the half that was isolated first.
+        boolean otherHalfIsMarked = cutOff.size() * 2 == peers.size() + 1
                 && cutOff.stream().allMatch(peer -> peer.marks().backingOff());
-        if (!isolated && cutOff.size() >= 2 && cutOff.size() * 2 > peers.size() && !isBetterHalf) {
+        if (!isolated && cutOff.size() >= 2 && cutOff.size() * 2 > peers.size() && !otherHalfIsMarked) {
             isolated = true;
             log.info(
                     "Node {} has no link to {}. Until its links work, it is elected only as the last resort",

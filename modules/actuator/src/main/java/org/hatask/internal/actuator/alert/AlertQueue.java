@@ -36,6 +36,9 @@ final class AlertQueue {
     /** How long a concern must last, and how long it must then be absent, so that a flapping concern causes one alert. */
     private static final long PATIENCE = Duration.ofSeconds(30).toNanos();
 
+    /** How long a node must be unreachable to join the message about another one. A node that has died has left the cluster by then. */
+    private static final long SHORT_PATIENCE = Duration.ofSeconds(10).toNanos();
+
     private static final long MESSAGE_INTERVAL = Duration.ofSeconds(15).toNanos();
 
     /** How long a node waits for the alert of an older member, which may have to wait for its next message. */
@@ -233,18 +236,18 @@ final class AlertQueue {
         boolean sendsAll = isAlone || isFirstMember(self, others);
         concernsById.values().removeIf(concern -> !updateOwner(concern, self, others, isSender(concern, sendsAll)));
         dropExcessEnds();
-        List<Node> senders = isAlone ? List.of() : others;
+        List<Node> otherSenders = isAlone ? List.of() : others;
         List<Concern> unsent = concernsById.values().stream()
                 .filter(concern -> concern.state == State.ENDED
                         ? concern.owner == null
                         : hasNews(concern)
                                 && isSender(concern, sendsAll)
-                                && !waitsForOtherSenders(concern, self, senders, now)
+                                && !waitsForOtherSenders(concern, self, otherSenders, now)
                                 && !isHeldBack(concern, status, now)
                                 && !mayBeDueToOutage(concern.finding, status, now))
                 .toList();
         boolean waits = collectIfAllCanWait(unsent, now);
-        due = waits || now - nextMessageAt < 0 ? List.of() : withUnreachableNodes(unsent);
+        due = waits || now - nextMessageAt < 0 ? List.of() : withUnreachableNodes(unsent, now);
         return due.stream()
                 .map(concern -> new Alert(concern.finding, concern.state == State.ENDED))
                 .sorted(MOST_URGENT)
@@ -457,20 +460,20 @@ final class AlertQueue {
     }
 
     /** Lets a message about an unreachable node name all such nodes, because one network fault shows on them at different times. */
-    private List<Concern> withUnreachableNodes(List<Concern> unsent) {
-        if (unsent.stream().noneMatch(AlertQueue::isNewlyUnreachable)) {
+    private List<Concern> withUnreachableNodes(List<Concern> unsent, long now) {
+        if (unsent.stream().noneMatch(AlertQueue::isUnsentUnreachableNode)) {
             return unsent;
         }
         List<Concern> unreachable = concernsById.values().stream()
-                .filter(AlertQueue::isNewlyUnreachable)
+                .filter(concern -> isUnsentUnreachableNode(concern) && now - concern.firstSeenAt >= SHORT_PATIENCE)
                 .toList();
         unreachable.forEach(concern -> concern.state = State.OPEN);
         return Stream.concat(unsent.stream(), unreachable.stream()).distinct().toList();
     }
 
-    /** The concern of a missing master names a node if that node cannot be reached. */
-    private static boolean isNewlyUnreachable(Concern concern) {
+    private static boolean isUnsentUnreachableNode(Concern concern) {
         Finding finding = concern.finding;
+        // An unreachable master is reported as a missing master that has a node.
         return (finding.runbook() == Runbook.NODE_UNREACHABLE
                         || (finding.runbook() == Runbook.NO_MASTER && finding.node() != null))
                 && (concern.state == State.NEW || concern.state == State.OPEN)
@@ -478,13 +481,13 @@ final class AlertQueue {
     }
 
     /** Older members send first. A node that others cannot reach lets all of them send first, because they also know the other such nodes. */
-    private static boolean waitsForOtherSenders(Concern concern, Node self, List<Node> others, long now) {
+    private static boolean waitsForOtherSenders(Concern concern, Node self, List<Node> otherSenders, long now) {
         Finding finding = concern.finding;
         boolean isOwn = finding.isOwn(self.id());
         boolean sendsLast = isOwn && finding.runbook() == Runbook.NODE_UNREACHABLE;
         boolean othersMaySeeIt =
                 !isOwn || sendsLast || finding.isSameOnAllNodes() || finding.runbook() == Runbook.NODE_SICK;
-        long sendersBefore = others.stream()
+        long sendersBefore = otherSenders.stream()
                 .filter(node -> sendsLast || BEST_OWNER.compare(node, self) < 0)
                 .count();
         long wait = (sendsLast ? 2 : 1) * OLDER_MEMBER_WAIT
