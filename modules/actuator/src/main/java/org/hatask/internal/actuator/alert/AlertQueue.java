@@ -116,9 +116,6 @@ final class AlertQueue {
         /** Whether this node has posted the start. The chat may show a message that it has not confirmed. */
         boolean wasPosted;
 
-        /** Whether the start waits for a common message. That message names it even if the concern has left the status. */
-        boolean isCollected;
-
         /** When this node first saw the current {@link Finding#since}, which each failure of a schedule changes. */
         long renewedAt;
 
@@ -173,10 +170,7 @@ final class AlertQueue {
             if (state == State.OPEN || (state == State.ABSENT && mayOmitConcerns(status))) {
                 state = State.ABSENT;
                 since = now;
-            } else if (state == State.ABSENT
-                    && now - since >= endsAfter
-                    && !isCollected
-                    && isResolved(status, members)) {
+            } else if (state == State.ABSENT && now - since >= endsAfter && isResolved(status, members)) {
                 state = State.ENDED;
                 since = now;
             }
@@ -246,8 +240,7 @@ final class AlertQueue {
                                 && !isHeldBack(concern, status, now)
                                 && !mayBeDueToOutage(concern.finding, status, now))
                 .toList();
-        boolean waits = collectIfAllCanWait(unsent, now);
-        due = waits || now - nextMessageAt < 0 ? List.of() : withUnreachableNodes(unsent, now);
+        due = canAllWait(unsent, now) || now - nextMessageAt < 0 ? List.of() : withUnreachableNodes(unsent, now);
         return due.stream()
                 .map(concern -> new Alert(concern.finding, concern.state == State.ENDED))
                 .sorted(MOST_URGENT)
@@ -344,19 +337,13 @@ final class AlertQueue {
         return now - outageAt < (recovers ? RECOVERY_AFTER_OUTAGE : AFTER_OUTAGE);
     }
 
-    /** Returns whether all these alerts wait, and records the starts that do. Otherwise all are sent together. */
-    private boolean collectIfAllCanWait(List<Concern> unsent, long now) {
+    /** Returns whether all these alerts wait for a common message. Otherwise all are sent together. */
+    private boolean canAllWait(List<Concern> unsent, long now) {
         Set<Runbook> openInChat = concernsById.values().stream()
                 .filter(concern -> concern.sent != Severity.INFO && concern.state != State.ENDED)
                 .map(concern -> concern.finding.runbook())
                 .collect(Collectors.toSet());
-        boolean waits = unsent.stream().allMatch(concern -> canWait(concern, openInChat, now));
-        Set<Concern> starts =
-                unsent.stream().filter(concern -> concern.state != State.ENDED).collect(Collectors.toSet());
-        concernsById
-                .values()
-                .forEach(concern -> concern.isCollected = starts.contains(concern) && (waits || concern.isCollected));
-        return waits;
+        return unsent.stream().allMatch(concern -> canWait(concern, openInChat, now));
     }
 
     /**
@@ -455,8 +442,7 @@ final class AlertQueue {
     }
 
     private static boolean hasNews(Concern concern) {
-        return (concern.state == State.OPEN || concern.isCollected)
-                && concern.finding.severity().compareTo(concern.sent) > 0;
+        return concern.state == State.OPEN && concern.finding.severity().compareTo(concern.sent) > 0;
     }
 
     /** Lets a message about an unreachable node name all such nodes, because one network fault shows on them at different times. */
@@ -492,7 +478,7 @@ final class AlertQueue {
                 .count();
         long wait = (sendsLast ? 2 : 1) * OLDER_MEMBER_WAIT
                 + ROUND * Math.min((sendersBefore - 1) / NODES_PER_ROUND, LAST_ROUND);
-        return othersMaySeeIt && sendersBefore > 0 && !concern.isCollected && now - concern.since < wait;
+        return othersMaySeeIt && sendersBefore > 0 && now - concern.since < wait;
     }
 
     private static boolean isSender(Concern concern, boolean sendsAll) {

@@ -503,11 +503,13 @@ class AlertQueueTest {
     }
 
     @Test
-    void aWarningThatLeavesTheStatusWhileItWaitsForACommonMessageIsStillSent() {
+    void aWarningThatLeavesTheStatusWhileItWaitsForACommonMessageIsSentOnlyIfItReturns() {
+        Finding other = failed("b", Severity.WARNING);
         during(60, FAILED);
-        during(60, FAILED, failed("b", Severity.WARNING));
+        during(60, FAILED, other);
 
-        assertThat(during(600, FAILED)).containsExactly("330 WARNING b", "640 ended b");
+        assertThat(during(600, FAILED)).isEmpty();
+        assertThat(during(60, FAILED, other)).containsExactly("750 WARNING b");
     }
 
     @Test
