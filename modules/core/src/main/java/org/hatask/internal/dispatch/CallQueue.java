@@ -240,7 +240,8 @@ final class CallQueue {
                 // Places reopen only when no node has room, because a good node with one slot is idle between two
                 // calls.
                 if (nodes.stream().noneMatch(node -> hasRoom(node, now))) {
-                    NodeWindow.reopenUnlessBetterElsewhere(windows.values(), now);
+                    NodeWindow.reopenUnlessBetterElsewhere(
+                            windows.values(), successes.meanNanos().orElse(0), now);
                 }
                 List<Node> withRoom = RoleRouter.filter(nodes, node -> hasRoom(node, now));
                 List<Node> uncontended = RoleRouter.filter(withRoom, node -> !isContended(node, now));

@@ -28,6 +28,12 @@ final class NodeWindow {
 
     private static final double CLEAR_DIFFERENCE = 0.2;
 
+    /** Suffices beside nodes that never throw, because chance matters less at low rates. Two exceptions in a row reach it. */
+    private static final double LEAST_DIFFERENCE = 0.05;
+
+    /** The failure rate of a node is outdated if the node has got no call for so many usual durations. */
+    private static final int RATE_LIFETIME = 3;
+
     /** After this time, a heartbeat shows better than the last report of a waiting call whether the node has a free slot. */
     private static final Duration REPORT_LIFETIME = Duration.ofSeconds(1);
 
@@ -135,24 +141,33 @@ final class NodeWindow {
     /**
      * Opens the places that exceptions have closed on each node, unless the better nodes that are running calls throw much less often. Bad
      * input throws on all nodes alike, and must not cost them their slots.
+     *
+     * @param usualNanos for how long a success occupies a place, on any node
      */
-    static void reopenUnlessBetterElsewhere(Collection<NodeWindow> windows, long now) {
+    static void reopenUnlessBetterElsewhere(Collection<NodeWindow> windows, double usualNanos, long now) {
         for (NodeWindow window : windows) {
-            if (!window.failedStarts.isEmpty() && !window.isClearlyWorseThan(windows, now)) {
+            if (!window.failedStarts.isEmpty() && !window.isClearlyWorseThan(windows, usualNanos, now)) {
                 window.failedStarts.clear();
             }
         }
     }
 
-    private boolean isClearlyWorseThan(Collection<NodeWindow> windows, long now) {
+    private boolean isClearlyWorseThan(Collection<NodeWindow> windows, double usualNanos, long now) {
         double elsewhere = windows.stream()
                 // A node that has just handed a call back runs the calls of other callers.
                 .filter(other -> other.occupied > 0 || other.closedPlaces(now) > 0)
+                .filter(other -> other.hasCurrentRate(usualNanos, now))
                 .mapToDouble(other -> other.failureRate)
                 .filter(rate -> rate < failureRate)
                 .average()
                 .orElse(failureRate);
-        return failureRate - elsewhere >= CLEAR_DIFFERENCE;
+        return failureRate - elsewhere >= Math.min(CLEAR_DIFFERENCE, LEAST_DIFFERENCE + elsewhere);
+    }
+
+    /** A node that is busy with a long call has got none of the bad input that has arrived since. A weak node has its own usual time. */
+    private boolean hasCurrentRate(double usualNanos, long now) {
+        double usualHere = Math.max(usualNanos, meanSuccessNanos().orElse(0));
+        return hasGotCallAfter(now - (long) (RATE_LIFETIME * usualHere));
     }
 
     private void recordOutcome(boolean threw) {

@@ -11,8 +11,13 @@ import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.hatask.HaTask;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.NoNodeAvailableException;
@@ -123,6 +128,65 @@ class CallQueueTest {
     void aNodeThatThrowsInFourOfFiveCallsDoesNotUseUpTheRetryBudget(int slots, int millis) {
         assertThat(failuresBesideThrowingNode("retriedTwice", slots, millis, 800))
                 .isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 1000, 5", "3, 100, 5", "2, 1000, 7", "5, 1000, 4"})
+    void aNodeThatStartsToThrowAfterManySuccessesGetsAboutItsShareOfTwelveCalls(
+            int nodes, int millis, int mostFailures) {
+        start("patient");
+        List<Worker> workers = Stream.generate(() -> join(1)).limit(nodes).toList();
+        caller.fanOut(70 * nodes, millis * MILLI);
+        fleet.runUntilCallsEnd();
+        workers.get(0).throwingShare = 1;
+
+        List<SimulatedCall> calls = caller.fanOut(12, millis * MILLI);
+        fleet.runUntilCallsEnd();
+
+        assertThat(calls).filteredOn(call -> call.error != null).hasSizeLessThanOrEqualTo(mostFailures);
+    }
+
+    @Test
+    void aNodeGainsNothingByThrowingBesideAWeakNode() {
+        start("patient");
+        fleet.newWorker(1, 8).join();
+        Worker fast = join(1);
+        caller.fanOut(200, SECOND);
+        fleet.runUntilCallsEnd();
+        fast.throwingShare = 0.5;
+
+        List<SimulatedCall> calls = caller.fanOut(180, SECOND);
+        fleet.runUntilCallsEnd();
+
+        // By its speed, the fast node gets 160 calls.
+        assertThat(calls).filteredOn(call -> call.startedOn.contains(fast)).hasSizeLessThanOrEqualTo(163);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3, 5})
+    void badInputBesideALongCallHardlyDelaysTheGoodCalls(int nodes) {
+        start("retriedTwice");
+        IntStream.range(0, nodes).forEach(i -> join(1));
+        caller.fanOut(70 * nodes, SECOND);
+        fleet.runUntilCallsEnd();
+        caller.call(50 * SECOND);
+
+        // The good calls keep 70 % of the other slots busy.
+        Random random = new Random(1);
+        Map<SimulatedCall, Long> madeAt = new HashMap<>();
+        long pause = (long) (0.6 * SECOND / (0.7 * (nodes - 1)));
+        for (long at = 0; at < 45 * SECOND; at += pause) {
+            madeAt.put(caller.call(random.nextDouble() < 0.4 ? BAD_INPUT : SECOND, at, 0), fleet.now());
+            fleet.runFor(pause);
+        }
+        fleet.runUntilCallsEnd();
+
+        long[] times = madeAt.keySet().stream()
+                .filter(call -> call.error == null)
+                .mapToLong(call -> call.endedAt - madeAt.get(call))
+                .sorted()
+                .toArray();
+        assertThat(times[times.length / 2]).isLessThan(1500 * MILLI);
     }
 
     private long failuresBesideThrowingNode(String task, int slots, int millis, int count) {
