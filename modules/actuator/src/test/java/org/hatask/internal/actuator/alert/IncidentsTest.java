@@ -301,8 +301,14 @@ class IncidentsTest {
                 hangsAfterRestart("stored, all slots hang after a restart", STORED_FOUR_SLOTS),
                 hangsAfterRestart("stored, all hang after a restart, slots are free", STORED)
                         .calling(STORED, 20 * SECOND),
+                hangsAfterRestart("stored, one node's slots hang after a restart", STORED_FOUR_SLOTS)
+                        .nodes(2)
+                        .onlyOn("n3"),
                 storedTaskHangs("stored, the only slot hangs", STORED_ONE_SLOT, HANG, 300)
                         .nodes(1),
+                storedTaskHangs("stored, one hangs and no other is due", STORED, NONE, 300)
+                        .callsEndAfter(0)
+                        .at(0, (cluster, task) -> cluster.call(task, Run.taking(DAY))),
                 storedTaskHangs("stored, one hangs among moving ones", STORED, NONE, 31 * 60)
                         .at(0, (cluster, task) -> cluster.call(task, Run.taking(DAY))),
                 new Incident("stored, one takes 20 minutes among moving ones", STORED, 21 * MINUTE, NONE)
@@ -507,7 +513,15 @@ class IncidentsTest {
     /** Plays only the task store, because an average needs many weeks. An alert needs four checks in a row. */
     @Proof
     @ParameterizedTest
-    @CsvSource({"3, 1.5, 1.5, 12", "60, 60, 1, 12", "60, 60, 1, 4", "60, 120, 1, 12", "600, 300, 1, 12"})
+    @CsvSource({
+        "3, 1.5, 1.5, 12",
+        "60, 60, 1, 12",
+        "60, 60, 1, 4",
+        "60, 120, 1, 12",
+        "600, 300, 1, 12",
+        "60, 20, 1, 1",
+        "40, 20, 1, 1"
+    })
     void unevenDurationsOfADurableTaskSendAtMostOneAlertAWeek(int period, double median, double sigma, int slots) {
         int weeks = 20;
         SimulatedClock clock = new SimulatedClock();

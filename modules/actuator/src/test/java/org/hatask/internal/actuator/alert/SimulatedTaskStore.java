@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -127,7 +126,6 @@ final class SimulatedTaskStore {
                     case "journal" -> proxy(JournalStore.class);
                     case "changedAfter" -> Set.of();
                     case "list" -> list((TaskQuery) arguments[0]);
-                    case "firstDue" -> firstDue((String) arguments[0]);
                     case "summaries" -> summaries((Collection<?>) arguments[0]);
                     default -> throw new UnsupportedOperationException(method.getName());
                 }));
@@ -138,12 +136,6 @@ final class SimulatedTaskStore {
                 ? running.values().stream().sorted(NEWEST_FIRST)
                 : successesOf(query.task()).stream();
         return tasks.filter(query::matches).limit(query.atMost()).toList();
-    }
-
-    private Optional<TaskRecord> firstDue(String name) {
-        return waiting.values().stream()
-                .filter(task -> task.task().equals(name) && task.isDue(time.instant()))
-                .min(Comparator.comparing(TaskRecord::dueAt));
     }
 
     private List<TaskRecord> summaries(Collection<?> ids) {

@@ -32,8 +32,9 @@ import org.springframework.util.function.SingletonSupplier;
  * run whose process has no valid lease: the task only waits for its recovery.
  *
  * <p>Among thousands of durable tasks, some take far longer than the others by chance. So a durable task with a
- * history has a higher threshold than a scheduled run. It is much lower if the name is <em>blocked</em>: no task of
- * the name has succeeded for the time of a long run, and the long runs {@linkplain #holdUpWork hold up work}.
+ * history has a higher factor and a higher minimum than a scheduled run. The minimum is much lower if the run is
+ * <em>blocked</em>: its name has had no recent success, or its node has had none and has several such runs. A run
+ * that was found stays long, although it may no longer be blocked, so that one hang has one report.
  *
  * <p>One thread calls {@link #check}; any thread may read the result.
  */
@@ -51,27 +52,29 @@ public final class LongRunDetector {
     private static final Duration MIN_THRESHOLD = Duration.ofSeconds(30);
     private static final int RECENT_RUNS = 20;
 
-    /** The factor and the minimum for a durable task whose name is not blocked. */
+    /** The factor and the minimum for a durable task. */
     private static final int OUTLIER_FACTOR = 20;
 
     private static final Duration MIN_OUTLIER = Duration.ofMinutes(30);
 
-    /** The minimum for a durable task whose name is blocked. */
+    /** The minimum for a blocked run, and the time for which a success counts as recent. */
     private static final Duration MIN_BLOCKED = Duration.ofMinutes(3);
 
-    /** So many long runs of one name are no chance. */
+    /** So many long runs of one name on one node are no chance. */
     private static final int HANGING_RUNS = 3;
 
     private final TaskStore store;
     private final TaskRegistry registry;
     private final Function<TaskRecord, List<Duration>> earlierRuns;
-    private volatile List<LongRun> longRuns = List.of();
+
+    /** All long runs of the last check, by the ids of their tasks. */
+    private volatile Map<String, LongRun> longRuns = Map.of();
 
     /** The end of the previous page; null if that was the last page. */
     private TaskQuery.@Nullable Position pageEnd;
 
     /**
-     * The oldest run of a task that takes unusually long.
+     * A run of a task that takes unusually long.
      *
      * @param id the id of the stored task; null for a run without a task store
      * @param expected the duration after which a run of this task counts as long
@@ -85,9 +88,13 @@ public final class LongRunDetector {
         this.registry = registry;
     }
 
-    /** Returns the result of the last check, at most one run for each task. */
+    /** Returns the result of the last check, which is the oldest long run of each task. */
     public List<LongRun> longRuns() {
-        return longRuns;
+        Map<String, LongRun> oldest = new TreeMap<>();
+        longRuns.values()
+                .forEach(run ->
+                        oldest.merge(run.task(), run, (a, b) -> a.startedAt().isBefore(b.startedAt()) ? a : b));
+        return List.copyOf(oldest.values());
     }
 
     public void check() {
@@ -122,11 +129,10 @@ public final class LongRunDetector {
         found.removeIf(run -> unscheduled.contains(run.id()));
         runs.stream()
                 .filter(run -> unscheduled.contains(run.id()))
-                .distinct()
                 .collect(Collectors.groupingBy(LongRun::task))
                 .forEach((name, ofName) ->
                         found.addAll(stillTooLong(ofName, historyByName.getOrDefault(name, List.of()), now)));
-        longRuns = oldestOfEachTask(found);
+        longRuns = found.stream().collect(Collectors.toMap(LongRun::id, run -> run, (a, b) -> a));
     }
 
     /** Applies the higher thresholds of durable tasks to the runs of one name that exceed the {@link #threshold}. */
@@ -135,25 +141,29 @@ public final class LongRunDetector {
         if (durations.isEmpty()) {
             return runs;
         }
-        Duration ifBlocked = Durations.max(MIN_BLOCKED, runs.get(0).expected());
-        Instant lately = now.minus(ifBlocked);
-        boolean hasSucceeded =
-                history.stream().map(TaskRecord::endedAt).anyMatch(end -> end != null && end.isAfter(lately));
-        Duration expected = !hasSucceeded && holdUpWork(runs, now)
-                ? ifBlocked
-                : Durations.max(MIN_OUTLIER, Collections.max(durations).multipliedBy(OUTLIER_FACTOR));
-        return runs.stream()
-                .filter(run -> run.startedAt().plus(expected).isBefore(now))
-                .map(run -> new LongRun(run.task(), run.id(), run.node(), run.startedAt(), expected))
-                .toList();
-    }
-
-    /** Returns whether these long runs of one name are several, or a due task of that name has been waiting. */
-    private boolean holdUpWork(List<LongRun> runs, Instant now) {
-        return runs.size() >= HANGING_RUNS
-                || store.firstDue(runs.get(0).task())
-                        .filter(due -> due.waitingSince().isBefore(now.minus(Standstill.PATIENCE)))
-                        .isPresent();
+        Duration ifBlocked =
+                Durations.max(MIN_BLOCKED, Collections.max(durations).multipliedBy(OUTLIER_FACTOR));
+        Set<String> succeedingNodes = history.stream()
+                .filter(task -> task.endedAt() != null && task.endedAt().isAfter(now.minus(MIN_BLOCKED)))
+                .map(task -> String.valueOf(task.lastNode()))
+                .collect(Collectors.toSet());
+        Map<String, Long> outliersByNode = runs.stream()
+                .filter(run -> run.startedAt().plus(ifBlocked).isBefore(now))
+                .collect(Collectors.groupingBy(LongRun::node, Collectors.counting()));
+        List<LongRun> found = new ArrayList<>();
+        for (LongRun run : runs) {
+            boolean isBlocked = succeedingNodes.isEmpty()
+                    || (!succeedingNodes.contains(run.node())
+                            && outliersByNode.getOrDefault(run.node(), 0L) >= HANGING_RUNS);
+            Duration expected = isBlocked ? ifBlocked : Durations.max(MIN_OUTLIER, ifBlocked);
+            LongRun foundBefore = longRuns.get(run.id());
+            if (foundBefore != null && foundBefore.startedAt().equals(run.startedAt())) {
+                found.add(foundBefore);
+            } else if (run.startedAt().plus(expected).isBefore(now)) {
+                found.add(new LongRun(run.task(), run.id(), run.node(), run.startedAt(), expected));
+            }
+        }
+        return found;
     }
 
     private static boolean isRunBy(Set<String> incarnations, TaskRecord run) {
@@ -171,18 +181,13 @@ public final class LongRunDetector {
         List<TaskRecord> runs =
                 new ArrayList<>(store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), pageEnd, TaskQuery.MAX)));
         pageEnd = runs.size() < TaskQuery.MAX ? null : TaskQuery.Position.of(runs.get(runs.size() - 1));
-        if (!longRuns.isEmpty()) {
-            runs.addAll(store.summaries(longRuns.stream().map(LongRun::id).toList()));
+        Set<String> notOnPage = new HashSet<>(longRuns.keySet());
+        runs.forEach(run -> notOnPage.remove(run.id()));
+        if (!notOnPage.isEmpty()) {
+            runs.addAll(store.summaries(notOnPage));
             runs.removeIf(run -> run.state() != TaskState.RUNNING);
         }
         return runs;
-    }
-
-    private static List<LongRun> oldestOfEachTask(List<LongRun> runs) {
-        Map<String, LongRun> oldest = new TreeMap<>();
-        runs.forEach(run ->
-                oldest.merge(run.task(), run, (a, b) -> a.startedAt().isBefore(b.startedAt()) ? a : b));
-        return List.copyOf(oldest.values());
     }
 
     /** Returns the duration after which a run counts as long, given the records and the durations of earlier runs. */

@@ -137,7 +137,7 @@ class LongRunDetectorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 3600, 10800", "true, 1, 30", "false, 3600, 72000", "false, 1, 1800"})
+    @CsvSource({"true, 3600, 10800", "true, 1, 30", "false, 3600, 72000", "false, 60, 1200", "false, 1, 180"})
     void aRunIsComparedWithTheLongestRecentRun(boolean isScheduled, int longest, int threshold) {
         submitAndStart("bean.export", "a");
         succeedAfter(longest, "a");
@@ -153,29 +153,65 @@ class LongRunDetectorTest {
     }
 
     @Test
-    void aDurableTaskIsReportedAfterThreeMinutesIfDueTasksWaitAndNoneSucceeds() {
-        exportInOneSecond("a");
+    void aDurableTaskAmongSucceedingOnesIsReportedAfterThirtyMinutes() {
         submitAndStart("bean.export", "hanging");
-        store.submit(List.of(newTask("bean.export", "waiting")));
+        now = now.plusSeconds(1799);
+        exportInOneSecond("a");
 
-        assertThat(foundAfter(180)).isEmpty();
-        assertThat(foundAfter(1)).containsExactly("hanging on n2");
-        exportInOneSecond("b");
         assertThat(foundAfter(0)).isEmpty();
+        assertThat(foundAfter(1)).containsExactly("hanging on n2");
     }
 
     @Test
-    void threeLongRunsWithoutASuccessAreReportedAlthoughNoTaskWaits() {
+    void aReportedRunStaysReportedWhenOtherTasksSucceedAgain() {
         exportInOneSecond("a");
-        submitAndStart("bean.export", "first");
-        now = now.plusSeconds(1);
-        submitAndStart("bean.export", "second");
-        assertThat(foundAfter(300)).isEmpty();
+        submitAndStart("bean.export", "hanging");
+        assertThat(foundAfter(181)).containsExactly("hanging on n2");
 
+        exportInOneSecond("b");
+
+        assertThat(foundAfter(0)).containsExactly("hanging on n2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, n1, true", "2, n1, false", "3, n2, false"})
+    void threeRunsOnANodeWithoutASuccessAreReportedAlthoughAnotherNodeSucceeds(
+            int runs, String succeedingNode, boolean isReported) {
+        hangBesideSuccess(runs, succeedingNode);
+
+        assertThat(foundAfter(0)).hasSize(isReported ? 1 : 0);
+    }
+
+    @Test
+    void aThirdRunOnANodeCountsOnlyAfterThreeMinutes() {
+        hangBesideSuccess(2, "n1");
         submitAndStart("bean.export", "third");
-        assertThat(foundAfter(31)).containsExactly("first on n2");
-        change("third", task -> Transitions.markCancelled(task, now));
+
+        assertThat(foundAfter(170)).isEmpty();
+    }
+
+    @Test
+    void theReportStaysUntilTheLastHangingRunIsCancelled() {
+        hangBesideSuccess(4, "n1");
+
+        for (int i = 0; i < 4; i++) {
+            assertThat(foundAfter(10)).containsExactly("hanging" + i + " on n2");
+            change("hanging" + i, task -> Transitions.markCancelled(task, now));
+            exportInOneSecond("next" + i);
+        }
         assertThat(foundAfter(0)).isEmpty();
+    }
+
+    /** Lets runs hang on n2 for three minutes, at whose end another task succeeds. */
+    private void hangBesideSuccess(int runs, String succeedingNode) {
+        for (int i = 0; i < runs; i++) {
+            submitAndStart("bean.export", "hanging" + i);
+            now = now.plusSeconds(1);
+        }
+        now = now.plusSeconds(180);
+        store.submit(List.of(newTask("bean.export", "quick")));
+        change("quick", task -> task.claimedBy(new Lease("w.1", succeedingNode), now, 0, NodeLoss.RERUN));
+        succeedAfter(1, "quick");
     }
 
     @Test
