@@ -48,6 +48,7 @@ class JavaSamplesTest {
 
     private static final List<String> IMPORTS = List.of(
             "io.micrometer.context.ContextRegistry",
+            "io.micrometer.core.instrument.config.MeterFilter",
             "java.io.IOException",
             "java.math.*",
             "java.nio.file.Path",

@@ -439,7 +439,7 @@ class MetricsTest {
     void dashboardAndAlertsQueryOnlyExistingMetrics() throws Exception {
         provokeEverything();
 
-        List<String> expressions = new ArrayList<>(Documented.alertExpressions());
+        List<String> expressions = new ArrayList<>(Documented.alerts().values());
         expressions.addAll(Documented.dashboardExpressions());
         List<Documented.Selector> selectors = expressions.stream()
                 .flatMap(expression -> Documented.selectors(expression).stream())

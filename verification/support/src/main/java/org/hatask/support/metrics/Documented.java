@@ -38,17 +38,31 @@ public final class Documented {
      */
     public record Selector(String name, Map<String, String> labels) {}
 
-    /** Returns the expressions of the alert rules. */
-    public static List<String> alertExpressions() throws IOException {
-        List<String> expressions = new ArrayList<>();
+    /** Returns the expressions of the alert rules, by the name of the alert. */
+    public static Map<String, String> alerts() throws IOException {
+        Map<String, String> expressions = new LinkedHashMap<>();
         Map<String, List<Map<String, List<Map<String, String>>>>> rules = new Yaml().load(Files.readString(ALERTS));
-        rules.get("groups").forEach(group -> group.get("rules").forEach(rule -> expressions.add(rule.get("expr"))));
+        rules.get("groups")
+                .forEach(group ->
+                        group.get("rules").forEach(rule -> expressions.put(rule.get("alert"), rule.get("expr"))));
         return expressions;
+    }
+
+    /** Returns the expressions of each panel of the dashboard as one text, by the title of the panel. */
+    public static Map<String, String> panels() throws IOException {
+        Map<String, String> panels = new LinkedHashMap<>();
+        for (JsonNode panel : dashboard().path("panels")) {
+            panels.merge(
+                    panel.path("title").asText(),
+                    String.join("\n", panel.findValuesAsText("expr")) + "\n",
+                    String::concat);
+        }
+        return panels;
     }
 
     /** Returns the expressions of the dashboard, including those of its variables. */
     public static List<String> dashboardExpressions() throws IOException {
-        JsonNode dashboard = new ObjectMapper().readTree(Files.readString(DASHBOARD));
+        JsonNode dashboard = dashboard();
         List<String> expressions = new ArrayList<>(dashboard.findValuesAsText("expr"));
         expressions.addAll(dashboard.path("templating").findValuesAsText("definition"));
         return expressions;
@@ -57,8 +71,7 @@ public final class Documented {
     /** Returns the expressions of the panels below the dashboard's first heading, by the title of the panel. */
     public static Map<String, String> firstDashboardRow() throws IOException {
         Map<String, String> row = new LinkedHashMap<>();
-        for (JsonNode panel :
-                new ObjectMapper().readTree(Files.readString(DASHBOARD)).path("panels")) {
+        for (JsonNode panel : dashboard().path("panels")) {
             if (panel.at("/gridPos/y").asInt() == 1) {
                 row.put(
                         panel.path("title").asText(),
@@ -66,6 +79,10 @@ public final class Documented {
             }
         }
         return row;
+    }
+
+    private static JsonNode dashboard() throws IOException {
+        return new ObjectMapper().readTree(Files.readString(DASHBOARD));
     }
 
     public static List<Selector> selectors(String expression) {
