@@ -6,6 +6,7 @@ import org.hatask.benchmarks.calls.NodeDeathBenchmark;
 import org.hatask.benchmarks.calls.TakeoverBenchmark;
 import org.hatask.benchmarks.durable.Chart;
 import org.hatask.benchmarks.durable.DurableBenchmark;
+import org.hatask.benchmarks.fleet.FleetBenchmark;
 import org.hatask.benchmarks.growth.GrowthBenchmark;
 import org.hatask.benchmarks.local.LocalBenchmark;
 import org.hatask.benchmarks.machines.MachineDeathBenchmark;
@@ -35,6 +36,7 @@ import picocli.CommandLine.ScopeType;
             LocalBenchmark.class,
             NodeDeathBenchmark.class,
             MachineDeathBenchmark.class,
+            FleetBenchmark.class,
             TakeoverBenchmark.class,
             DurableBenchmark.class,
             Chart.class,
