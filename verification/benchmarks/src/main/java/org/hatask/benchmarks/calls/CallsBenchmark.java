@@ -43,7 +43,7 @@ public final class CallsBenchmark implements Callable<Integer> {
 
     @Option(
             names = "--warm-up-seconds",
-            defaultValue = "45",
+            defaultValue = "150",
             converter = Positive.class,
             description = "The warm-up of a contender ends after this time.")
     private int warmUpSeconds;
@@ -66,7 +66,7 @@ public final class CallsBenchmark implements Callable<Integer> {
 
     @Option(
             names = "--only",
-            defaultValue = "ha-task,dubbo,dubbo-tls,grpc,hazelcast",
+            defaultValue = "ha-task,dubbo,dubbo-tls,grpc,hazelcast,tls-echo,control",
             split = ",",
             description = "The contenders: ${COMPLETION-CANDIDATES}.")
     private List<Contenders> contenders;
@@ -91,8 +91,7 @@ public final class CallsBenchmark implements Callable<Integer> {
         try (ProcessGroups groups = new ProcessGroups()) {
             for (Contenders contender : contenders) {
                 ProcessGroup group = groups.start(contender, javaOptions.withDefaults());
-
-                group.warmUp(sizes, warmUpCalls, warmUpSeconds);
+                group.warmUp(callerCounts, sizes, warmUpCalls, warmUpSeconds);
             }
             for (int round = 1; round <= rounds; round++) {
                 System.out.printf(Locale.ROOT, "round %d, load %.1f%n", round, load());
@@ -122,7 +121,7 @@ public final class CallsBenchmark implements Callable<Integer> {
         String name = group.contender().title();
         System.out.printf(
                 Locale.ROOT,
-                "  %5d bytes, %2d callers, %-11s %6.0f/s, p50 %6.0f µs, p99 %6.0f µs, CPU %4.0f µs on the "
+                "  %5d bytes, %2d callers, %-14s %6.0f/s, p50 %6.0f µs, p99 %6.0f µs, CPU %4.0f µs on the "
                         + "caller, %4.0f µs on the servers%n",
                 bytes,
                 callers,

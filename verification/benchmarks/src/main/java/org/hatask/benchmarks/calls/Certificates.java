@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.hatask.support.TestCertificates;
 
-/** The certificates for Dubbo and gRPC over TLS. The benchmark's process creates them, and the child processes read them. */
+/** The certificates for the peers that use TLS. The benchmark's process creates them, and the child processes read them. */
 final class Certificates {
 
     private static final String DIRECTORY_PROPERTY = "certificates";

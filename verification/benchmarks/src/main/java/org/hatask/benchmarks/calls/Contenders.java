@@ -10,6 +10,8 @@ import java.util.function.Supplier;
 /** The measured contenders. */
 enum Contenders {
     HA_TASK("HA Task", HaTaskCalls::new),
+    /** The same as {@link #HA_TASK}, so the ratio of the two shows how much of any other ratio may be chance. */
+    CONTROL("HA Task again", HaTaskCalls::new),
     /**
      * An earlier version of this project. {@code BENCHMARKS_BEFORE} names a clone in which {@code verification/benchmarks/run}
      * has run.
@@ -30,7 +32,12 @@ enum Contenders {
     DUBBO_TLS("Dubbo, TLS", DubboCalls::overTls),
     // A method reference would load gRPC with this enum, and the class path of BEFORE may lack that library.
     GRPC("gRPC, TLS", () -> new GrpcCalls()),
-    HAZELCAST("Hazelcast", HazelcastCalls::new, HazelcastCalls.JAVA_OPTIONS);
+    HAZELCAST("Hazelcast", HazelcastCalls::new, HazelcastCalls.JAVA_OPTIONS),
+    TLS_ECHO("TLS echo", TlsEchoCalls::new);
+
+    /** On two cores, the common pool has one thread. {@code CompletableFuture} and Hazelcast then start a thread for each callback instead. */
+    private static final String COMMON_POOL = "-Djava.util.concurrent.ForkJoinPool.common.parallelism="
+            + Math.max(3, Runtime.getRuntime().availableProcessors() - 1);
 
     private final String title;
     private final Supplier<CallContender> factory;
@@ -62,7 +69,8 @@ enum Contenders {
     /** Returns the JVM options. All contenders use the same, except for options that a library requires. */
     List<String> javaOptions() {
         List<String> options = new ArrayList<>(javaOptions);
-        if (this == DUBBO_TLS || this == GRPC) {
+        options.add(COMMON_POOL);
+        if (this == DUBBO_TLS || this == GRPC || this == TLS_ECHO) {
             options.add(Certificates.javaOption());
         }
         return options;

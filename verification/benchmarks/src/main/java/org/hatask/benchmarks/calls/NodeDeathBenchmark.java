@@ -72,8 +72,9 @@ public final class NodeDeathBenchmark implements Callable<Integer> {
         if (afterMillis < 1000) {
             throw new IllegalArgumentException("--after-millis must be at least 1000.");
         }
-        if (contenders.contains(Contenders.GRPC)) {
-            throw new IllegalArgumentException("The contender grpc has no failover here. Remove it from --only.");
+        if (contenders.contains(Contenders.GRPC) || contenders.contains(Contenders.TLS_ECHO)) {
+            throw new IllegalArgumentException(
+                    "The contenders grpc and tls-echo have no failover here. Remove them from --only.");
         }
         for (int round = 1; round <= roundCount; round++) {
             for (Contenders contender : contenders) {
@@ -87,7 +88,7 @@ public final class NodeDeathBenchmark implements Callable<Integer> {
     private void measure(Contenders contender) throws Exception {
         try (ProcessGroup group = new ProcessGroup(contender, javaOptions.withDefaults())) {
             group.start();
-            group.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
+            group.warmUp(List.of(callers), List.of(10), Integer.MAX_VALUE, warmUpSeconds);
             measureCalls(group);
             measureTask(group);
         }

@@ -16,7 +16,6 @@ final class ProcessGroup implements AutoCloseable {
 
     static final int SERVERS = 3;
 
-    private static final int WARM_UP_CALLERS = 64;
     private static final int WARM_UP_MILLIS = 500;
 
     private final Contenders contender;
@@ -85,20 +84,28 @@ final class ProcessGroup implements AutoCloseable {
         return new Cpu(caller().cpu(), ChildProcess.cpu(children.subList(0, SERVERS)));
     }
 
-    /** Makes calls until either limit is reached. Other contenders must be idle, because the JIT compilers need the CPU. */
-    void warmUp(List<Integer> bytes, int enoughCalls, int enoughSeconds) throws IOException, InterruptedException {
+    /**
+     * Runs each combination of threads and size in turn, until either limit is reached. These must be the loads that are measured, without
+     * pauses, because the JIT compilers start again when the load changes. Other contenders must be idle, because the compilers need the CPU.
+     */
+    void warmUp(List<Integer> callerCounts, List<Integer> sizes, int enoughCalls, int enoughSeconds)
+            throws IOException, InterruptedException {
         long start = System.nanoTime();
         long calls = 0;
-        double perSecond = 0;
         while (calls < enoughCalls && System.nanoTime() - start < enoughSeconds * 1_000_000_000L) {
-            for (int each : bytes) {
-                LoadGenerator.Measurement last = load(WARM_UP_CALLERS, each, WARM_UP_MILLIS);
-                calls += last.calls();
-                perSecond = last.perSecond();
+            for (int bytes : sizes) {
+                for (int callers : callerCounts) {
+                    calls += load(callers, bytes, WARM_UP_MILLIS).calls();
+                }
             }
-            awaitCompilersIdle();
         }
-        System.out.printf(Locale.ROOT, "%s warmed up by %d calls, now %.0f/s%n", contender.title(), calls, perSecond);
+        System.out.printf(
+                Locale.ROOT,
+                "%s warmed up by %d calls in %.0f s%n",
+                contender.title(),
+                calls,
+                (System.nanoTime() - start) / 1e9);
+        awaitCompilersIdle();
     }
 
     void awaitCompilersIdle() throws InterruptedException {

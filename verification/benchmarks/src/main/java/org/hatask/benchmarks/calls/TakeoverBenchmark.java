@@ -121,7 +121,7 @@ public final class TakeoverBenchmark implements Callable<Integer> {
             for (Contenders contender : contenders) {
                 ProcessGroup group = groups.start(contender, allJavaOptions);
 
-                group.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
+                group.warmUp(List.of(callers + backgroundCallers), List.of(10), Integer.MAX_VALUE, warmUpSeconds);
             }
             for (int round = 1; round <= rounds; round++) {
                 System.out.println("round " + round);
@@ -168,6 +168,6 @@ public final class TakeoverBenchmark implements Callable<Integer> {
             group.replace(index);
         }
         // A restarted process needs to warm up, and a resumed process needs time to detect that it was deposed.
-        group.warmUp(List.of(10), Integer.MAX_VALUE, 5);
+        group.warmUp(List.of(callers + backgroundCallers), List.of(10), Integer.MAX_VALUE, 5);
     }
 }
