@@ -22,10 +22,15 @@ final class NodeComparison {
      * The result for one node.
      *
      * @param calls the node's calls of the tasks that have a usual time or a set {@code slowAfter}
+     * @param successes those of them that have succeeded
      * @param slowCalls those of them that count against the node
      * @param slowestTask the counts of the task with most of these slow calls; null if there are none
      */
-    record Rating(long calls, long slowCalls, @Nullable CallCounts slowestTask) {}
+    record Rating(
+            long calls,
+            long successes,
+            long slowCalls,
+            @Nullable CallCounts slowestTask) {}
 
     /** The lower median of the nodes' times for one success, by task. Only for tasks that have calls on at least two nodes. */
     private final Map<String, Double> usualNanos = new HashMap<>();
@@ -63,6 +68,7 @@ final class NodeComparison {
 
     Rating rate(HealthReport node) {
         long calls = 0;
+        long successes = 0;
         long slowCalls = 0;
         CallCounts slowest = null;
         for (CallCounts counts : node.calls()) {
@@ -71,12 +77,13 @@ final class NodeComparison {
                 continue;
             }
             calls += counts.calls();
+            successes += counts.successes();
             if (counts.slowCalls() > 0 && (usual == null || meanNanos(counts) > TOLERATED_FACTOR * usual)) {
                 slowCalls += counts.slowCalls();
                 slowest = slowest == null || counts.slowCalls() > slowest.slowCalls() ? counts : slowest;
             }
         }
-        return new Rating(calls, slowCalls, slowest);
+        return new Rating(calls, successes, slowCalls, slowest);
     }
 
     /** Returns a clause that tells why the slow calls of this task count against their node. */

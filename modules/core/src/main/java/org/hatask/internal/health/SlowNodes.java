@@ -138,7 +138,8 @@ final class SlowNodes {
      */
     private void weighEvidence(
             Episode episode, HealthReport report, Rating rating, NodeComparison comparison, long now) {
-        boolean isNormal = rating.calls() >= settings.minimumCalls()
+        // Only successes show that, because calls that will hang look normal while they are young.
+        boolean isNormal = rating.successes() >= settings.minimumCalls()
                 && 200 * rating.slowCalls() < settings.badRate() * rating.calls();
         if (isNormal
                 || comparison.mostCallsBeside(report) < settings.minimumCalls()
