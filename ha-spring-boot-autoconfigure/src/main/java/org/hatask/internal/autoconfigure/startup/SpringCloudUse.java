@@ -43,8 +43,9 @@ record SpringCloudUse(boolean contextAndCommons, boolean loadBalancer) {
     private static final Pattern CLOUD_LIBRARY =
             Pattern.compile("(?!" + CLOUD + "(function|stream)\\.).*\\.cloud\\..*");
 
-    /** Gateway only reads the discovery clients of other libraries. */
-    private static final Pattern DISCOVERY_LIBRARY = Pattern.compile("(?!" + CLOUD + "gateway\\.).*DiscoveryClient.*");
+    /** Gateway and the starters for gRPC only read the discovery clients of other libraries. */
+    private static final Pattern DISCOVERY_LIBRARY =
+            Pattern.compile("(?!" + CLOUD + "gateway\\.|.*Grpc).*DiscoveryClient.*");
 
     /** Looks at the class path, the properties and the components. Imported configurations and {@code @Bean} methods are no beans yet. */
     static SpringCloudUse find(
@@ -76,7 +77,7 @@ record SpringCloudUse(boolean contextAndCommons, boolean loadBalancer) {
         return new SpringCloudUse(contextAndCommons, loadBalancer);
     }
 
-    /** Returns whether the application has {@code spring-cloud-starter}, which our starter excludes. */
+    /** Returns whether the application has {@code spring-cloud-starter}, which our starter does not bring. */
     static boolean hasCloudStarter() {
         return SpringCloudUse.class.getResource(
                         "/META-INF/maven/org.springframework.cloud/spring-cloud-starter/pom.xml")

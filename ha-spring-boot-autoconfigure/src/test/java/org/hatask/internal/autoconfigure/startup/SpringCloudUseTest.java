@@ -43,6 +43,7 @@ class SpringCloudUseTest {
                 "org.springframework.cloud.function.context.config.ContextFunctionCatalogAutoConfiguration",
                 "org.springframework.cloud.stream.function.FunctionConfiguration",
                 "org.springframework.boot.actuate.autoconfigure.cloudfoundry.servlet.CloudFoundryActuatorAutoConfiguration",
+                "net.devh.boot.grpc.client.autoconfigure.GrpcDiscoveryClientAutoConfiguration",
                 "com.example.loadbalancer.ProxyAutoConfiguration"
             })
     void aLibraryThatNeedsNoSpringCloudTurnsNothingOnAndStaysOnItself(String autoConfiguration) {
