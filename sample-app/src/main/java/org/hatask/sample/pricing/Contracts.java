@@ -3,6 +3,7 @@ package org.hatask.sample.pricing;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -119,7 +120,8 @@ public class Contracts {
     private static double number(String column, String text, String min, String max) {
         String problem = column + " must be a number from " + min + " to " + max + ", not '" + text + "'";
         try {
-            double value = Double.parseDouble(text);
+            // Double.parseDouble would accept Java's suffixes, and so read a maturity of "5d" as five years.
+            double value = new BigDecimal(text).doubleValue();
             if (value >= Double.parseDouble(min) && value <= Double.parseDouble(max)) {
                 return value;
             }

@@ -87,6 +87,9 @@ class ContractsTest {
             A,X,PUT,AMERICAN,36,40,0.06,0,20,1         | volatility must be a number from 0.05 to 3
             A,X,PUT,AMERICAN,36,40,0.06,0,0.01,1       | volatility must be a number from 0.05 to 3
             A,X,PUT,AMERICAN,36,40,0.06,0,0.2,0        | maturity must be a number
+            A,X,PUT,AMERICAN,36,40,0.06,0,0.2,5d       | maturity must be a number
+            A,X,PUT,AMERICAN,36F,40,0.06,0,0.2,1       | spot must be a number
+            A,X,PUT,AMERICAN,36,0x1p5,0.06,0,0.2,1     | strike must be a number
             """)
     void badLineIsRefusedWithItsNumberAndTheReason(String line, String reason) {
         assertThatIllegalArgumentException()
