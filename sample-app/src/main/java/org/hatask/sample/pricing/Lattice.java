@@ -96,7 +96,11 @@ final class Lattice {
     private static void exercise(
             double[] values, int last, double[] spots, int lowestSpot, double sign, double strike) {
         for (int j = 0; j <= last; j++) {
-            values[j] = Math.max(values[j], sign * (spots[lowestSpot + 2 * j] - strike));
+            double payoff = sign * (spots[lowestSpot + 2 * j] - strike);
+            // Math.max is much slower, because it also orders NaN and the two zeros.
+            if (payoff > values[j]) {
+                values[j] = payoff;
+            }
         }
     }
 }
