@@ -331,7 +331,8 @@ public final class ZooKeeperStore extends AbstractCoordinationStore implements C
             CoordinationStatus status = status();
             if (status.state() != Connectivity.CONNECTED) {
                 log.warn(
-                        "[{}] No connection to ZooKeeper at {} since {}; still retrying. Check the servers and ha.zookeeper.connect-string",
+                        "[{}] No connection to ZooKeeper at {} since {}; still retrying. Check the servers and ha.zookeeper.connect-string."
+                                + " A running server also refuses connections from an address that has reached its maxClientCnxns",
                         settings.cluster(),
                         settings.connectString(),
                         status.since());

@@ -37,7 +37,10 @@ final class StoreCheck implements Check {
                             + coordination.state() + "). Master and members are shown as last known",
                     coordination.since(),
                     "Check that " + (input.isDatabase() ? "the database" : "a majority of the ZooKeeper servers")
-                            + " is running and reachable at " + coordination.connectString()));
+                            + " is running and reachable at " + coordination.connectString()
+                            + (input.isDatabase()
+                                    ? ""
+                                    : ", and that the address of this node has not reached maxClientCnxns")));
         }
         if (coordination.problem() != null) {
             found.add(warning(Runbook.COORDINATION_PROBLEM, coordination.problem(), null));
