@@ -42,6 +42,14 @@ public class TroubleNode {
             }
         }
 
+        /** Has the role {@code ALL}, so that n2 gets the calls although it is marked as failing. */
+        @HaTask(role = Role.ALL, timeout = "300ms")
+        public void timesOutOnN2() throws InterruptedException, ExecutionException {
+            if (node.equals("n2")) {
+                never.get();
+            }
+        }
+
         @HaTask(retry = @Retry(maxAttempts = 5, delay = "1ms"))
         public void fails() {
             throw new IllegalStateException("as it was told");

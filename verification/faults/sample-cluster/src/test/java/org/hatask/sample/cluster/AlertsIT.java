@@ -125,12 +125,14 @@ class AlertsIT extends ProcessTest {
         page.goTo("#/nodes");
         page.awaitText("main", "FAILING");
 
+        until(() -> call(n1, "timesOutOnN2", 1), "HaNodeSick");
+
         until(() -> call(n2, "fails", 20), "HaCallsFail", "HaRetryBudgetUsedUp");
         page.goTo("#/tasks");
         page.awaitText("#calls [data-key='trouble.fails'] [data-label=Failed]", "(100 %)");
 
-        until(() -> call(n1, "hangs", 12), "HaQueueFull", "HaOutcomeUnknown", "HaNodeSick", "HaPanic");
-        // The status reports slow nodes only when their probes are slow too.
+        until(() -> call(n1, "hangs", 12), "HaQueueFull", "HaOutcomeUnknown", "HaPanic");
+        // The status reports slow nodes only after two windows.
         await().atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofMillis(500))
                 .until(() -> {
