@@ -1,6 +1,8 @@
 import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
 import { checkAnchors, resolveLinks, sitePath } from './links.js';
+import { checkSearch } from './search-check.js';
+import { miniSearch } from './search.js';
 import { sidebar } from './sidebar.js';
 
 export default defineConfig({
@@ -11,7 +13,10 @@ export default defineConfig({
   outDir: 'html',
   rewrites: sitePath,
   ignoreDeadLinks: 'localhostLinks',
-  buildEnd: checkAnchors,
+  buildEnd: async site => {
+    checkAnchors();
+    await checkSearch(site);
+  },
 
   // The pages are written for GitHub, so the syntax that VitePress and Vue add is turned off.
   markdown: {
@@ -31,19 +36,7 @@ export default defineConfig({
     ],
     sidebar: sidebar('docs/README.md'),
     outline: [2, 3],
-    search: {
-      provider: 'local',
-      options: {
-        detailedView: true,
-        miniSearch: {
-          searchOptions: {
-            combineWith: 'AND',
-            // The pages for users come first.
-            boostDocument: id => (/\/(development\/|verification\/|CONTRIBUTING|CHANGELOG)/.test(id) ? 0.3 : 1),
-          },
-        },
-      },
-    },
+    search: { provider: 'local', options: { detailedView: true, miniSearch } },
   },
 });
 

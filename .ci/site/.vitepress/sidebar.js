@@ -9,10 +9,12 @@ export function sidebar(index) {
     const [heading, ...lines] = section.split('\n');
     const items = [];
     for (const line of lines) {
-      const siblings = line.startsWith('  -') ? (items.at(-1).items ??= []) : items;
-      siblings.push(...itemsOf(index, line));
+      const parent = line.startsWith('  -') ? items.at(-1) : null;
+      if (parent) parent.collapsed = true;
+      (parent ? (parent.items ??= []) : items).push(...itemsOf(index, line));
     }
-    return { text: heading, collapsed: false, items };
+    // VitePress unfolds the groups that contain the current page.
+    return { text: heading, collapsed: true, items };
   });
 }
 
