@@ -147,7 +147,7 @@ final class Drill {
                 "None of the " + load.calls().size() + " calls failed. The slowest call took "
                         + Timeline.seconds(report.longestCall()) + ".",
                 "Each of the " + trades.rows().size() + " trades was stored once and confirmed once.",
-                "The kill interrupted the valuation of a portfolio, and its total equals the undisturbed one.",
+                "The kill interrupted a portfolio's valuation, but its total is correct.",
                 "A batch of " + CONTRACTS + " tasks continued after the kill, and its total is correct.",
                 "A payout continued on another node, and did not repeat its finished step.",
                 worker.id() + " lost its disk, and the other nodes did its work until the repair.");
