@@ -112,12 +112,11 @@ final class ValueTree {
                     replaceWithList(number, EMPTY_COLLECTIONS.get(type));
                 }
             } else if (StateReader.isLongArray(name)) {
-                List<Object> numbers = new ArrayList<>();
-                longArrays.put(numbers, name.equals(RawArrays.MEMBER) ? input.read(json) : PackedNumbers.read(json));
+                Object value = readLongValue(json);
                 if (members.containsKey(StateWriter.TYPE)) {
-                    members.put(StateWriter.VALUE, numbers);
+                    members.put(StateWriter.VALUE, value);
                 } else {
-                    nodesByNumber.set(number, numbers);
+                    nodesByNumber.set(number, value);
                 }
             } else if (members.get(StateWriter.TYPE) instanceof String type && isPlainCollection(type)) {
                 List<@Nullable Object> list = replaceWithList(number, type);
@@ -132,6 +131,17 @@ final class ValueTree {
             }
         }
         return nodesByNumber.get(number);
+    }
+
+    /** Returns a long string, or the list that will hold the numbers of a long array. */
+    private Object readLongValue(JsonParser json) throws IOException {
+        Object value = json.currentName().equals(RawArrays.MEMBER) ? input.read(json) : PackedNumbers.read(json);
+        if (value instanceof String) {
+            return value;
+        }
+        List<Object> numbers = new ArrayList<>();
+        longArrays.put(numbers, value);
+        return numbers;
     }
 
     private List<@Nullable Object> replaceWithList(int number, String type) {

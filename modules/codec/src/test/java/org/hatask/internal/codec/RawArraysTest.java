@@ -281,6 +281,38 @@ class RawArraysTest {
     }
 
     @Test
+    void aLongStringIsSentAsItsBytes() throws Exception {
+        byte[] entry = entry('T', 1025, 1025);
+        Arrays.fill(entry, 5, entry.length, (byte) '"');
+
+        assertThat(raw(String.class).write("\"".repeat(1025))).isEqualTo(message("[{'.raw':0}]", entry));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, '"', 0xe4, 0x4e2d, 0xd800, 0xdc00, 0x1f600})
+    void aLongStringArrivesUnchangedAlsoAfterAMigration(int codePoint) throws Exception {
+        String text = ("a" + Character.toString(codePoint)).repeat(1000);
+        Map<String, List<String>> nested = Map.of(text, List.of(text, text));
+
+        assertThat(copy(Object.class, nested)).isEqualTo(nested);
+        for (Type declared : List.of(String.class, CharSequence.class, Object.class)) {
+            byte[] message = raw(String.class).write(text);
+
+            assertThat(raw(declared).read(message, null)).containsExactly(text);
+            assertThat(raw(declared).readMigrated(message, tree -> tree)).containsExactly(text);
+        }
+    }
+
+    @Test
+    void aReferenceToALongStringIsRefused() {
+        byte[] message = message("[[{'.raw':0},{'.ref':2}]]", entry('T', 2000, 2000));
+
+        assertThatExceptionOfType(ValueCodecException.class)
+                .isThrownBy(() -> raw(String[].class).read(message, null))
+                .withMessageContaining("is not a valid reference");
+    }
+
+    @Test
     void anEntryInsideAnotherIsRefused() {
         byte[] entries = entry('B', 1005, 1005);
         System.arraycopy(entry('B', 1000, 0), 0, entries, 5, 5);

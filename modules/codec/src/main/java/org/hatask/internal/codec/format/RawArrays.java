@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -24,25 +25,29 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The JSON has <code>{".raw": offset}</code> in place of the array. The offset counts from the end of the JSON. The kind is one byte,
  * the length and the count are four bytes, and all numbers are little-endian. JSON never ends with a zero byte, so a message without a
- * long array is plain JSON.
+ * long array is plain JSON. A long string is sent as the array of its bytes in UTF-8, with a kind of its own.
  */
 public final class RawArrays {
 
     public static final String MEMBER = ".raw";
+
+    /** A shorter string gains less than the entry costs. */
+    private static final int MAX_PLAIN_TEXT = 1024;
 
     private static final int HEADER_LENGTH = 1 + Integer.BYTES;
     private static final int TRAILER_LENGTH = Integer.BYTES + 1;
 
     private RawArrays() {}
 
-    /** The type of an entry's elements. The code is the letter that the JVM uses for the type. */
+    /** The type of an entry's elements. The code of a number is the letter that the JVM uses for its type. */
     private enum Kind {
         BYTE('B', byte[].class, Byte.BYTES),
         SHORT('S', short[].class, Short.BYTES),
         INT('I', int[].class, Integer.BYTES),
         LONG('J', long[].class, Long.BYTES),
         FLOAT('F', float[].class, Float.BYTES),
-        DOUBLE('D', double[].class, Double.BYTES);
+        DOUBLE('D', double[].class, Double.BYTES),
+        TEXT('T', byte[].class, Byte.BYTES);
 
         private static final List<Kind> ALL = List.of(values());
 
@@ -80,7 +85,7 @@ public final class RawArrays {
 
         void put(ByteBuffer target, Object array) {
             switch (this) {
-                case BYTE -> target.put((byte[]) array);
+                case BYTE, TEXT -> target.put((byte[]) array);
                 case SHORT -> target.asShortBuffer().put((short[]) array);
                 case INT -> target.asIntBuffer().put((int[]) array);
                 case LONG -> target.asLongBuffer().put((long[]) array);
@@ -91,7 +96,7 @@ public final class RawArrays {
 
         void get(ByteBuffer source, Object array) {
             switch (this) {
-                case BYTE -> source.get((byte[]) array);
+                case BYTE, TEXT -> source.get((byte[]) array);
                 case SHORT -> source.asShortBuffer().get((short[]) array);
                 case INT -> source.asIntBuffer().get((int[]) array);
                 case LONG -> source.asLongBuffer().get((long[]) array);
@@ -120,18 +125,32 @@ public final class RawArrays {
         }
 
         boolean accepts(Object value) {
+            if (value instanceof String text) {
+                return isEnabled && text.length() > MAX_PLAIN_TEXT && !hasSurrogate(text);
+            }
             return isEnabled
                     && value.getClass().isArray()
                     && Array.getLength(value) > PackedNumbers.MAX_PLAIN_LENGTH
                     && Kind.ofType(value.getClass()) != null;
         }
 
+        /** UTF-8 cannot encode a lone surrogate, but JSON can escape it. */
+        private static boolean hasSurrogate(String text) {
+            for (int i = 0; i < text.length(); i++) {
+                if (Character.isSurrogate(text.charAt(i))) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
         /** Adds an entry for an {@linkplain #accepts accepted} value, and writes the member that names the entry. */
         void write(JsonGenerator json, Object value) throws IOException {
-            Kind kind = Objects.requireNonNull(Kind.ofType(value.getClass()));
+            Kind kind = value instanceof String ? Kind.TEXT : Objects.requireNonNull(Kind.ofType(value.getClass()));
+            Object array = value instanceof String text ? text.getBytes(StandardCharsets.UTF_8) : value;
             json.writeNumberField(MEMBER, entriesLength);
-            entries.add(new Entry(kind, value, entriesLength));
-            entriesLength += kind.entryLength(Array.getLength(value));
+            entries.add(new Entry(kind, array, entriesLength));
+            entriesLength += kind.entryLength(Array.getLength(array));
         }
 
         /** Returns the number of bytes that will follow the JSON. */
@@ -188,7 +207,7 @@ public final class RawArrays {
             return factory.createParser(message, offset, jsonLength - offset);
         }
 
-        /** Returns a new array with the elements of an entry. The parser is at the member's value. */
+        /** Returns a new array or string with the elements of an entry. The parser is at the member's value. */
         public Object read(JsonParser json) throws IOException {
             long offset = json.hasToken(JsonToken.VALUE_NUMBER_INT) ? json.getLongValue() : -1;
             if (offset < 0 || offset > entriesLength - HEADER_LENGTH) {
@@ -203,6 +222,9 @@ public final class RawArrays {
             unreadLength -= kind.entryLength(count);
             if (unreadLength < 0) {
                 throw new ValueCodecException("names the bytes of another array");
+            }
+            if (kind == Kind.TEXT) {
+                return new String(message, source.position(), count, StandardCharsets.UTF_8);
             }
             Object array = Array.newInstance(kind.type.getComponentType(), count);
             kind.get(source, array);

@@ -303,7 +303,9 @@ public final class StateReader {
     private Object readLongArray(Class<?> expected, int number) throws IOException {
         json.nextToken();
         Object array = RawArrays.MEMBER.equals(json.currentName()) ? readRawArray(number) : PackedNumbers.read(json);
-        if (array.getClass() != expected || json.nextToken() != JsonToken.END_OBJECT) {
+        // Like a string in the JSON, a long string needs no type name.
+        boolean fits = array instanceof String ? expected.isInstance(array) : array.getClass() == expected;
+        if (!fits || json.nextToken() != JsonToken.END_OBJECT) {
             throw typeMismatch(expected.getTypeName());
         }
         register(number, array);
@@ -313,7 +315,7 @@ public final class StateReader {
     private Object readRawArray(int number) throws IOException {
         // An array in nested skipped structures may have been read already, and its entry can be read only once.
         Object known = inTree ? null : objectAt(number);
-        return known != null && known.getClass().isArray() ? known : input.read(json);
+        return known instanceof String || (known != null && known.getClass().isArray()) ? known : input.read(json);
     }
 
     private Shape readType(ValuePosition position) throws IOException {
@@ -360,6 +362,10 @@ public final class StateReader {
         Object known = objectAt(number);
         if (known == null && number < skippedOffsets.length && skippedOffsets[number] != 0) {
             known = readSkipped(number, skippedOffsets[number], position, shape);
+        }
+        // The writer shares no strings, and the decoding budget relies on that.
+        if (known instanceof String) {
+            throw typeMismatch("reference");
         }
         if (known == null) {
             known = new ForwardReference();
