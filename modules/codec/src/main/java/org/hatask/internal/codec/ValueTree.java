@@ -103,6 +103,9 @@ final class ValueTree {
         while (json.nextValue() != JsonToken.END_OBJECT) {
             String name = json.currentName();
             if (name.equals(StateWriter.REFERENCE)) {
+                if (nodesByNumber.get(json.getIntValue()) instanceof String) {
+                    throw new ValueCodecException("is not a valid reference");
+                }
                 nodesByNumber.set(number, nodesByNumber.get(json.getIntValue()));
                 sharedNodes.add(nodesByNumber.get(number));
             } else if (name.equals(StateWriter.TYPE)) {

@@ -28,12 +28,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the form of long arrays in direct calls. */
+/** Checks the form of long arrays and strings in direct calls. */
 class RawArraysTest {
 
     private static final int LONG = 33;
 
     record Holder(int[] pixels) {}
+
+    record Items(List<Object> items) {}
 
     record Before(Holder removed, int[] pixels, Holder holder) {}
 
@@ -289,7 +291,7 @@ class RawArraysTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, '"', 0xe4, 0x4e2d, 0xd800, 0xdc00, 0x1f600})
+    @ValueSource(ints = {0, '"', 0xe4, 0x4e2d, 0xd800, 0xdc00, 0xfffd, 0x1f600})
     void aLongStringArrivesUnchangedAlsoAfterAMigration(int codePoint) throws Exception {
         String text = ("a" + Character.toString(codePoint)).repeat(1000);
         Map<String, List<String>> nested = Map.of(text, List.of(text, text));
@@ -305,11 +307,40 @@ class RawArraysTest {
 
     @Test
     void aReferenceToALongStringIsRefused() {
-        byte[] message = message("[[{'.raw':0},{'.ref':2}]]", entry('T', 2000, 2000));
+        refuse(raw(Object[].class), message("[[{'.raw':0},[1],{'.ref':2}]]", entry('T', 2000, 2000)), "refer");
+    }
+
+    @Test
+    void aLongStringInsideSkippedStructuresIsCopiedOnlyOnce() {
+        String builder = "{'.type':'java.lang.StringBuilder','.value':[{'.raw':0}]}";
+        String json = "[{'unknown':[[" + builder + "]],'items':[{'.ref':3},{'.ref':2}]}]";
 
         assertThatExceptionOfType(ValueCodecException.class)
-                .isThrownBy(() -> raw(String[].class).read(message, null))
-                .withMessageContaining("is not a valid reference");
+                .isThrownBy(() -> raw(Items.class).read(message(json, entry('T', 2000, 2000)), null))
+                .withMessageContaining("bytes of another array");
+    }
+
+    @Test
+    void aLongStringWithInvalidBytesIsRefused() {
+        byte[] entry = entry('T', 2000, 2000);
+        entry[100] = (byte) 0xff;
+
+        refuse(raw(String.class), message("[{'.raw':0}]", entry), "not valid UTF-8");
+    }
+
+    @Test
+    void aLongStringStaysTextInAStoredValueAndInAnException() throws Exception {
+        String longText = "a".repeat(2000);
+
+        assertThat(new String(text(String.class).write(longText), UTF_8)).isEqualTo("[\"" + longText + "\"]");
+        assertThat(new String(raw(Object.class).write(new IllegalStateException(longText)), UTF_8))
+                .contains('"' + longText + '"');
+    }
+
+    @Test
+    void theLimitCountsLongStrings() {
+        assertThatExceptionOfType(ValueCodecException.class)
+                .isThrownBy(() -> raw(String.class).write("\u4e2d".repeat(6 << 20)));
     }
 
     @Test

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * Serializes the arguments, results, checkpoints and exceptions of tasks, for other nodes and for the task store.
  * {@link StateFormat} writes the <em>state</em> of an object, which is the values of its fields, as JSON. Thread-safe.
  *
- * <p>In the arguments and results of direct calls, long arrays follow the JSON as raw bytes. The task store holds only text, so the
- * methods that read stored values refuse that form.
+ * <p>In the arguments and results of direct calls, long arrays and strings follow the JSON as raw bytes. The task store holds only text,
+ * so the methods that read stored values refuse that form.
  */
 public class TaskCodec {
 

@@ -103,7 +103,8 @@ class TaskCodecTest {
             Arrays.copyOf(new long[] {1, -2}, 33),
             new float[][] {Arrays.copyOf(new float[] {0.1f, Float.NaN}, 33)},
             Arrays.copyOf(new double[] {0.1, -0.0}, 33),
-            pixels
+            pixels,
+            "a".repeat(1024) + "\u00e4"
         };
         String current = HexFormat.of().formatHex(codec.writeResult(note, new Note(arrays)));
 

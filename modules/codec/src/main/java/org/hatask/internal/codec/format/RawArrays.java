@@ -16,7 +16,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads long arrays of numbers as raw bytes behind the JSON, because any text is slow to print and to parse.
+ * Writes and reads long arrays of numbers, and long strings, as raw bytes behind the JSON, because any text is slow to print and to parse.
  *
  * <pre>
  * message:  JSON | entry … | length of the JSON | 0
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The JSON has <code>{".raw": offset}</code> in place of the array. The offset counts from the end of the JSON. The kind is one byte,
- * the length and the count are four bytes, and all numbers are little-endian. JSON never ends with a zero byte, so a message without a
- * long array is plain JSON. A long string is sent as the array of its bytes in UTF-8, with a kind of its own.
+ * the length and the count are four bytes, and all numbers are little-endian. JSON never ends with a zero byte, so a message without an
+ * entry is plain JSON. A long string is sent as the array of its bytes in UTF-8, with a kind of its own.
  */
 public final class RawArrays {
 
@@ -224,11 +224,21 @@ public final class RawArrays {
                 throw new ValueCodecException("names the bytes of another array");
             }
             if (kind == Kind.TEXT) {
-                return new String(message, source.position(), count, StandardCharsets.UTF_8);
+                return readText(source.position(), count);
             }
             Object array = Array.newInstance(kind.type.getComponentType(), count);
             kind.get(source, array);
             return array;
+        }
+
+        private String readText(int start, int length) throws ValueCodecException {
+            String text = new String(message, start, length, StandardCharsets.UTF_8);
+            // The constructor is much faster than a strict decoder, but replaces invalid bytes with U+FFFD.
+            if (text.indexOf('\ufffd') >= 0
+                    && !StandardCharsets.UTF_8.encode(text).equals(ByteBuffer.wrap(message, start, length))) {
+                throw new ValueCodecException("is not valid UTF-8");
+            }
+            return text;
         }
     }
 }

@@ -295,7 +295,7 @@ public final class StateReader {
         return value;
     }
 
-    /** Returns whether the member of a JSON object holds or names a long array. */
+    /** Returns whether the member of a JSON object holds or names a long array, or the bytes of a long string. */
     public static boolean isLongArray(@Nullable String member) {
         return RawArrays.MEMBER.equals(member) || PackedNumbers.isMember(member);
     }
@@ -308,14 +308,17 @@ public final class StateReader {
         if (!fits || json.nextToken() != JsonToken.END_OBJECT) {
             throw typeMismatch(expected.getTypeName());
         }
-        register(number, array);
+        // A reference must not find a string, because the decoding budget assumes that strings are not shared.
+        if (!(array instanceof String)) {
+            register(number, array);
+        }
         return array;
     }
 
     private Object readRawArray(int number) throws IOException {
         // An array in nested skipped structures may have been read already, and its entry can be read only once.
         Object known = inTree ? null : objectAt(number);
-        return known instanceof String || (known != null && known.getClass().isArray()) ? known : input.read(json);
+        return known != null && known.getClass().isArray() ? known : input.read(json);
     }
 
     private Shape readType(ValuePosition position) throws IOException {
@@ -362,10 +365,6 @@ public final class StateReader {
         Object known = objectAt(number);
         if (known == null && number < skippedOffsets.length && skippedOffsets[number] != 0) {
             known = readSkipped(number, skippedOffsets[number], position, shape);
-        }
-        // The writer shares no strings, and the decoding budget relies on that.
-        if (known instanceof String) {
-            throw typeMismatch("reference");
         }
         if (known == null) {
             known = new ForwardReference();

@@ -229,10 +229,7 @@ public final class StateWriter {
         Integer earlierNumber = shape.hasIdentity() ? numbersByObject.putIfAbsent(value, structureCount) : null;
         if (earlierNumber != null) {
             writeReference(earlierNumber, position, shape, isTypeImplied);
-        } else if (isTypeImplied
-                && !shape.hasMembers()
-                && !rawArrays.accepts(value)
-                && !PackedNumbers.isPacked(value)) {
+        } else if (isTypeImplied && !shape.hasMembers() && !isRaw(value) && !PackedNumbers.isPacked(value)) {
             shape.write(this, value);
         } else {
             startObject();
@@ -243,7 +240,7 @@ public final class StateWriter {
                 errorDepth += errorDepthIncrement;
                 shape.write(this, value);
                 errorDepth -= errorDepthIncrement;
-            } else if (rawArrays.accepts(value)) {
+            } else if (isRaw(value)) {
                 rawArrays.write(json, value);
             } else if (PackedNumbers.isPacked(value)) {
                 PackedNumbers.write(json, value);
@@ -253,6 +250,11 @@ public final class StateWriter {
             }
             json.writeEndObject();
         }
+    }
+
+    /** The strings of an exception stay in the JSON, where a reader that lacks the exception's class looks for the message. */
+    private boolean isRaw(Object value) {
+        return !(errorDepth > 0 && value instanceof String) && rawArrays.accepts(value);
     }
 
     /** Returns the shape of a JDK container for a library's container, such as a JSON parser's map of claims. */
