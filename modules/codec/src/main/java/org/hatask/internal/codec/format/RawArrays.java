@@ -31,7 +31,7 @@ public final class RawArrays {
 
     public static final String MEMBER = ".raw";
 
-    /** A shorter string gains less than the entry costs. */
+    /** A string of at most so many characters stays in the JSON. */
     private static final int MAX_PLAIN_TEXT = 1024;
 
     private static final int HEADER_LENGTH = 1 + Integer.BYTES;
@@ -47,6 +47,7 @@ public final class RawArrays {
         LONG('J', long[].class, Long.BYTES),
         FLOAT('F', float[].class, Float.BYTES),
         DOUBLE('D', double[].class, Double.BYTES),
+        /** Must follow {@link #BYTE}, because {@link #ofType} returns the first kind with that type. */
         TEXT('T', byte[].class, Byte.BYTES);
 
         private static final List<Kind> ALL = List.of(values());
