@@ -64,7 +64,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
 
     private void runGuarded(Runnable task) {
         try {
-            Untraced.run(task);
+            task.run();
         } catch (Throwable e) {
             failed(e);
         }

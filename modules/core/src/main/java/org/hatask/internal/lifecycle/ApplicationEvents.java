@@ -1,12 +1,11 @@
 package org.hatask.internal.lifecycle;
 
 import java.time.Duration;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import org.hatask.HaEvent;
 import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.Loop;
-import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.execute.pool.CallbackThreads;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -14,7 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationEventPublisher;
 
 /**
- * Publishes cluster events to the application's Spring event listeners in order, on a dedicated thread. A listener that
+ * Publishes cluster events to the application's Spring event listeners in order, one at a time. A listener that
  * hangs delays only later events, and a listener that throws delays nothing. Both cases are reported to operators.
  * Thread-safe.
  */
@@ -27,7 +26,8 @@ final class ApplicationEvents implements AutoCloseable {
     private final ApplicationEventPublisher publisher;
     private final Loop loop;
     private final CoordinationProblems problems;
-    private final ThreadPoolExecutor eventThread;
+    private final CallbackThreads eventThread = CallbackThreads.serial("ha-application-events-");
+    private volatile boolean closed;
 
     /** The event that the application's listeners are handling now, or null. */
     private volatile @Nullable HaEvent currentEvent;
@@ -40,13 +40,14 @@ final class ApplicationEvents implements AutoCloseable {
         this.publisher = publisher;
         this.loop = loop;
         this.problems = problems;
-        this.eventThread = EngineThreads.newSerialExecutor("ha-application-events-");
-        eventThread.setRejectedExecutionHandler(
-                (task, closed) -> log.trace("Dropped an application event, because the publisher is closed"));
     }
 
     /** Queues an event. {@code stillTrue} is evaluated just before delivery, and the event is dropped if the result is false. */
     void publish(HaEvent event, BooleanSupplier stillTrue) {
+        if (closed) {
+            log.trace("Dropped an application event, because the publisher is closed");
+            return;
+        }
         eventThread.execute(() -> {
             if (stillTrue.getAsBoolean()) {
                 currentEvent = event;
@@ -88,6 +89,7 @@ final class ApplicationEvents implements AutoCloseable {
     /** Rejects new events. Queued events are still delivered. */
     @Override
     public void close() {
-        eventThread.shutdown();
+        closed = true;
+        eventThread.close();
     }
 }

@@ -84,7 +84,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     private final ShutdownDeadline deadline;
     private final TaskRegistrar registrar;
     private final ClusterKeys keys;
-    private final CallbackThreads callbackThreads = new CallbackThreads();
+    private final CallbackThreads callbackThreads = CallbackThreads.unlimited("ha-callback-");
     private final Callbacks callbacks;
     private final CallerContexts callers;
     private final TaskInvoker invoker;

@@ -1,13 +1,12 @@
 package org.hatask.internal.node;
 
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.execute.pool.CallbackThreads;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationListener;
@@ -29,7 +28,9 @@ final class RoleReadiness implements ClusterListener {
     private final ReentrantLock lock = new ReentrantLock();
 
     /** Publishes the changes, and may be blocked by the application's listeners. */
-    private final ThreadPoolExecutor publisher = EngineThreads.newSerialExecutor("ha-readiness-");
+    private final CallbackThreads publisher = CallbackThreads.serial("ha-readiness-");
+
+    private volatile boolean closed;
 
     /** Whether the application itself accepts traffic. Cleared without the lock, which a blocked listener may hold. */
     private volatile boolean applicationIsReady;
@@ -46,12 +47,11 @@ final class RoleReadiness implements ClusterListener {
         this.context = context;
         this.cluster = cluster;
         this.roleAcceptsTraffic = roleAcceptsTraffic;
-        // Queued cluster events may still request an update after the shutdown.
-        publisher.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     }
 
     void close() {
-        publisher.shutdown();
+        closed = true;
+        publisher.close();
     }
 
     /**
@@ -89,7 +89,10 @@ final class RoleReadiness implements ClusterListener {
 
     /** Updates the readiness without blocking. */
     void update() {
-        publisher.execute(this::publishIfChanged);
+        // Queued cluster events may still request an update after the shutdown.
+        if (!closed) {
+            publisher.execute(this::publishIfChanged);
+        }
     }
 
     /** Publishes the readiness if the state has changed. During a shutdown, Spring Boot controls the readiness. */

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import org.hatask.internal.supervision.Untraced;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +55,7 @@ public final class FairPool {
 
     /**
      * @param maxThreadsPerTask the maximum number of threads for one task, at least 1; see {@link FairShares}
-     * @param threads must run each command immediately
+     * @param threads must run each command immediately, and pass it no context; see {@link CachedThreads}
      * @param reuseThreads whether a thread continues with the next job instead of ending
      */
     FairPool(int maxThreadsPerTask, Executor threads, boolean reuseThreads) {
@@ -188,7 +187,7 @@ public final class FairPool {
         for (PoolJob job = first; job != null; job = reuseThreads ? next(job) : null) {
             try {
                 currentJob.set(job);
-                Untraced.run(job.body);
+                job.body.run();
             } catch (RuntimeException | Error e) {
                 release(job);
                 log.error(

@@ -5,15 +5,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.supervision.EngineThreads;
-import org.hatask.internal.supervision.Untraced;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,21 +43,16 @@ public final class TaskPools {
     }
 
     private final ExecutorSettings settings;
-    private final ExecutorService threads;
+    private final CachedThreads threads;
     private final Map<PoolKey, FairPool> pools = new ConcurrentHashMap<>();
     private boolean closed;
 
     public TaskPools(ExecutorSettings settings) {
         this.settings = settings;
-        boolean virtual = settings.virtualThreads();
         // Virtual threads are cheap to create, so they are not reused.
-        this.threads = new ThreadPoolExecutor(
-                0,
-                Integer.MAX_VALUE,
-                virtual ? 0 : IDLE_TIMEOUT.toSeconds(),
-                TimeUnit.SECONDS,
-                new SynchronousQueue<>(),
-                virtual ? virtualThreads() : EngineThreads.numbered(THREAD_NAME_PREFIX));
+        this.threads = settings.virtualThreads()
+                ? new CachedThreads(virtualThreads(), Duration.ZERO)
+                : new CachedThreads(EngineThreads.numbered(THREAD_NAME_PREFIX), IDLE_TIMEOUT);
     }
 
     /**
@@ -98,7 +88,8 @@ public final class TaskPools {
     }
 
     private synchronized FairPool create(PoolKey key) {
-        FairPool pool = pools.computeIfAbsent(key, k -> new FairPool(size(k), threads, !settings.virtualThreads()));
+        FairPool pool =
+                pools.computeIfAbsent(key, k -> new FairPool(size(k), threads::start, !settings.virtualThreads()));
         if (closed) {
             pool.close();
         }
@@ -125,7 +116,7 @@ public final class TaskPools {
      */
     public void start(Runnable work) {
         try {
-            threads.execute(() -> Untraced.run(work));
+            threads.start(work);
         } catch (OutOfMemoryError e) {
             throw new RejectedExecutionException("No thread can be started", e);
         }
@@ -164,7 +155,7 @@ public final class TaskPools {
         closed = true;
         List<Runnable> unstartedJobs =
                 pools.values().stream().flatMap(pool -> pool.close().stream()).toList();
-        threads.shutdownNow();
+        threads.close();
         return unstartedJobs;
     }
 }
