@@ -39,6 +39,10 @@ public final class PropagatedContext implements CallerContext {
     private static final ObjectMapper JSON =
             JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
 
+    /** The user and the trace travel separately. Sentry registers its accessor by itself, and its scopes cannot be copied. */
+    private static final List<String> PACKAGES_NOT_COPIED =
+            List.of("org.springframework.security.", "io.micrometer.tracing.", "io.sentry.");
+
     private final ContextRegistry registry;
     private final StateFormat.Values stateFormat;
     private final Set<String> loggedUnsupportedKeys = ConcurrentHashMap.newKeySet();
@@ -60,7 +64,7 @@ public final class PropagatedContext implements CallerContext {
     public String capture(String taskName) {
         ObjectNode values = null;
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            Object value = isPropagatedSeparately(accessor) ? null : accessor.getValue();
+            Object value = isCopied(accessor) ? accessor.getValue() : null;
             if (value != null) {
                 values = values == null ? JSON.createObjectNode() : values;
                 put(taskName, values, String.valueOf(accessor.key()), value);
@@ -69,10 +73,10 @@ public final class PropagatedContext implements CallerContext {
         return values == null || values.isEmpty() ? "" : toJson(taskName, values);
     }
 
-    /** TaskObservations propagates traces, and UserContext propagates the user. */
-    private static boolean isPropagatedSeparately(ThreadLocalAccessor<?> accessor) {
-        return accessor.key().equals(ObservationThreadLocalAccessor.KEY)
-                || accessor.getClass().getName().startsWith("org.springframework.security.");
+    /** Returns false for the values that belong to TaskObservations, to UserContext, or to a library's own state. */
+    private static boolean isCopied(ThreadLocalAccessor<?> accessor) {
+        return !accessor.key().equals(ObservationThreadLocalAccessor.KEY)
+                && PACKAGES_NOT_COPIED.stream().noneMatch(accessor.getClass().getName()::startsWith);
     }
 
     private void put(String taskName, ObjectNode values, String key, Object value) {
@@ -141,7 +145,7 @@ public final class PropagatedContext implements CallerContext {
         }
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
             JsonNode value = values.get(String.valueOf(accessor.key()));
-            if (value != null && !isPropagatedSeparately(accessor)) {
+            if (value != null && isCopied(accessor)) {
                 set(accessor, value);
             }
         }
