@@ -206,6 +206,10 @@ class ArchitectureTest {
             onlyUsedBy(List.of("autoconfigure..", "metrics", "tracing"), "io.micrometer..");
 
     @ArchTest
+    static final ArchRule onlyTracingAndTheContextUseOpenTelemetry =
+            onlyUsedBy(List.of("tracing", "context"), "io.opentelemetry..");
+
+    @ArchTest
     static final ArchRule onlyTheConsoleAndTheUserContextUseSpringSecurity =
             onlyUsedBy(List.of("console", "context", "autoconfigure.."), "org.springframework.security..");
 

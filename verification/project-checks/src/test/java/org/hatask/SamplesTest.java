@@ -91,8 +91,8 @@ class SamplesTest {
     void everyConfigurationSampleHasOnlyExistingPropertiesAndValidValues() throws IOException {
         List<Sample> samples = Documentation.samples("yaml", "properties");
         for (Sample sample : samples) {
-            // The other samples configure Kubernetes, the OpenTelemetry agent and Liquibase.
-            if (Stream.of("apiVersion:", "file_format:", "databaseChangeLog:").noneMatch(sample.text()::startsWith)) {
+            // The other samples configure Kubernetes and Liquibase.
+            if (Stream.of("apiVersion:", "databaseChangeLog:").noneMatch(sample.text()::startsWith)) {
                 check(sample);
             }
         }

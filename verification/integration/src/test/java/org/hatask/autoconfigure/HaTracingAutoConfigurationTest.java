@@ -8,6 +8,17 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.tracing.Tracer;
+import io.micrometer.tracing.propagation.Propagator;
+import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.api.common.AttributeKey;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.context.Scope;
+import io.opentelemetry.sdk.OpenTelemetrySdk;
+import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
+import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.integration.Boot;
@@ -133,6 +144,55 @@ class HaTracingAutoConfigurationTest {
                     assertThat(context.getBean(Handler.class).ended).isEmpty();
                     assertThat(observedCall(context)).isSameAs(TaskObserver.CallObserver.NONE);
                 });
+    }
+
+    private WebApplicationContextRunner withOpenTelemetry(InMemorySpanExporter spans) {
+        return runner.withBean(
+                        OpenTelemetry.class,
+                        () -> OpenTelemetrySdk.builder()
+                                .setTracerProvider(SdkTracerProvider.builder()
+                                        .addSpanProcessor(SimpleSpanProcessor.create(spans))
+                                        .build())
+                                .build())
+                .withBean(Tracer.class, () -> Tracer.NOOP);
+    }
+
+    @Test
+    void anOpenTelemetryBeanGetsOnlyOurOwnObservationsAsSpans() {
+        InMemorySpanExporter spans = InMemorySpanExporter.create();
+        withOpenTelemetry(spans).run(context -> {
+            Span request = context.getBean(OpenTelemetry.class)
+                    .getTracer("test")
+                    .spanBuilder("request")
+                    .startSpan();
+            try (Scope scope = request.makeCurrent()) {
+                call(context);
+                Observation.start("of.spring", context.getBean(ObservationRegistry.class))
+                        .stop();
+            }
+
+            assertThat(spans.getFinishedSpanItems()).singleElement().satisfies(span -> {
+                assertThat(span.getName()).isEqualTo("desk.any");
+                assertThat(span.getParentSpanContext()).isEqualTo(request.getSpanContext());
+                assertThat(span.getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
+                assertThat(span.getAttributes().get(AttributeKey.stringKey("ha.outcome")))
+                        .isEqualTo("not_run");
+            });
+        });
+    }
+
+    @Test
+    void aTracerForMicrometerOrTheEnablePropertyTurnsOurOwnSpansOff() {
+        InMemorySpanExporter spans = InMemorySpanExporter.create();
+        for (WebApplicationContextRunner application : List.of(
+                withOpenTelemetry(spans).withBean(Propagator.class, () -> Propagator.NOOP),
+                withOpenTelemetry(spans).withPropertyValues("management.observations.enable.ha=false"))) {
+            application.run(context -> {
+                call(context);
+
+                assertThat(spans.getFinishedSpanItems()).isEmpty();
+            });
+        }
     }
 
     @Test

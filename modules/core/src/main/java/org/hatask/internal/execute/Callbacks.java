@@ -3,6 +3,7 @@ package org.hatask.internal.execute;
 import java.util.concurrent.Executor;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.TraceContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +36,8 @@ public final class Callbacks {
     public Executor forCurrentCaller(@Nullable String captured) {
         int depth = Nesting.depthOfNextCall();
         Runnable restore = callerContext.captureForCallbacks(captured);
-        return observer.inCurrentTrace(job -> threads.execute(() -> {
+        TraceContext trace = TraceContext.current();
+        Executor continuation = observer.inCurrentTrace(job -> threads.execute(() -> {
             try {
                 restore.run();
             } finally {
@@ -46,5 +48,7 @@ public final class Callbacks {
                 });
             }
         }));
+        // The span of a Java agent is no observation.
+        return job -> continuation.execute(trace.wrap(job));
     }
 }

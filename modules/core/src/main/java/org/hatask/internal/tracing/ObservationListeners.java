@@ -6,7 +6,7 @@ import io.micrometer.observation.ObservationRegistry;
 import java.util.List;
 import java.util.Optional;
 import org.hatask.internal.attempt.TaskObserver;
-import org.jspecify.annotations.Nullable;
+import org.hatask.internal.context.TraceContext;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.context.ApplicationContext;
@@ -27,6 +27,9 @@ public final class ObservationListeners {
             "org.springframework.boot.actuate.autoconfigure.observation.ObservationRegistryCustomizer",
             "org.springframework.boot.micrometer.observation.autoconfigure.ObservationRegistryCustomizer");
 
+    /** Shows a tracer for Micrometer. A bean of the type {@code Tracer} does not, because Spring Boot declares one that does nothing. */
+    private static final String PROPAGATOR = "io.micrometer.tracing.propagation.Propagator";
+
     private ObservationListeners() {}
 
     /**
@@ -40,20 +43,37 @@ public final class ObservationListeners {
                 : Optional.of(new TaskObservations(SingletonSupplier.of(() -> registry(beans)), () -> nodeId, beans));
     }
 
-    /** Returns the application's registry, or a no-op registry if observations would only create meters. */
+    /**
+     * Returns the application's registry, or a no-op registry if observations would only create meters. Adds {@link OpenTelemetrySpans}
+     * if the application traces only with OpenTelemetry.
+     */
     private static ObservationRegistry registry(ApplicationContext beans) {
-        ClassLoader loader = beans.getClassLoader();
-        boolean mayBeMetersOnly = ClassUtils.isPresent(METER_HANDLER_CLASS, loader) && !hasCustomizers(beans, loader);
+        Optional<ObservationHandler<?>> spans = TraceContext.hasApi() && !hasBean(beans, PROPAGATOR)
+                ? OpenTelemetrySpans.find(beans)
+                : Optional.empty();
+        if (spans.isPresent()) {
+            ObservationRegistry registry = beans.getBean(ObservationRegistry.class);
+            registry.observationConfig().observationHandler(spans.get());
+            return registry;
+        }
+        boolean mayBeMetersOnly =
+                ClassUtils.isPresent(METER_HANDLER_CLASS, beans.getClassLoader()) && !hasCustomizers(beans);
         return mayBeMetersOnly && MeterHandlers.areTheOnlyHandlers(beans)
                 ? ObservationRegistry.NOOP
                 : beans.getBean(ObservationRegistry.class);
     }
 
     /** Returns whether customizers exist, which may add handlers that are not beans. */
-    private static boolean hasCustomizers(ListableBeanFactory beans, @Nullable ClassLoader loader) {
-        return CUSTOMIZERS.stream()
-                .filter(name -> ClassUtils.isPresent(name, loader))
-                .anyMatch(name -> beans.getBeanNamesForType(ClassUtils.resolveClassName(name, loader)).length > 0);
+    private static boolean hasCustomizers(ApplicationContext beans) {
+        return CUSTOMIZERS.stream().anyMatch(type -> hasBean(beans, type));
+    }
+
+    private static boolean hasBean(ApplicationContext beans, String type) {
+        ClassLoader loader = beans.getClassLoader();
+        return ClassUtils.isPresent(type, loader)
+                && BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, ClassUtils.resolveClassName(type, loader))
+                                .length
+                        > 0;
     }
 
     /** Inspects the handler beans. This class is loaded only if Micrometer's meter classes are on the class path. */

@@ -6,7 +6,6 @@ import io.micrometer.observation.transport.Kind;
 import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -75,7 +74,12 @@ public final class TaskObservations implements TaskObserver {
      */
     public static boolean isMeterOfObservation(String name) {
         String observation = name.endsWith(".active") ? name.substring(0, name.length() - ".active".length()) : name;
-        return List.of(EXECUTION, ATTEMPT, RUN, SUBMISSION).contains(observation);
+        return isOwn(observation);
+    }
+
+    /** Returns whether this is the name of one of the four observations of HA Task. */
+    static boolean isOwn(@Nullable String name) {
+        return EXECUTION.equals(name) || ATTEMPT.equals(name) || RUN.equals(name) || SUBMISSION.equals(name);
     }
 
     @Override

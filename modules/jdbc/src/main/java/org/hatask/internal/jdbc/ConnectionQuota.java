@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.hatask.internal.context.TraceContext;
 import org.hatask.internal.text.Durations;
 
 /**
@@ -52,7 +53,9 @@ public final class ConnectionQuota implements AutoCloseable {
      */
     public <T> T execute(Duration timeout, SqlCallback<DedicatedConnection, T> callback) throws SQLException {
         changeUsers(1);
-        try {
+        // Under a Java agent, each poll would otherwise start a trace, or join the trace of the request that has woken
+        // its thread.
+        try (TraceContext.Scope scope = TraceContext.unsampled().open()) {
             return executeWithPermit(timeout, callback);
         } finally {
             changeUsers(-1);

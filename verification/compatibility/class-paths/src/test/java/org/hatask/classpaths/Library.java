@@ -17,6 +17,7 @@ enum Library {
     KOTLIN_REFLECTION,
     COROUTINES,
     TRACING,
+    OPEN_TELEMETRY_API,
     VALIDATION,
     PAGE_HELPER,
     MESSAGING;
@@ -41,6 +42,7 @@ enum Library {
                 boot3
                         ? List.of("micrometer-tracing-bridge-otel")
                         : List.of("micrometer-tracing-bridge-otel", "spring-boot-micrometer-tracing-opentelemetry");
+            case OPEN_TELEMETRY_API -> List.of("opentelemetry-api");
             case VALIDATION -> List.of("spring-boot-starter-validation");
             case PAGE_HELPER -> List.of("pagehelper");
             case MESSAGING -> List.of("spring-boot-starter-artemis");
