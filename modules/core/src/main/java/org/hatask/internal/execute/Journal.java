@@ -6,6 +6,7 @@ import java.util.function.BooleanSupplier;
 import org.hatask.TaskContext;
 import org.hatask.TaskStep;
 import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.context.LogContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,8 +50,8 @@ public interface Journal {
         return false;
     }
 
-    /** Reports that the method is about to be called. Called on the method's thread, inside the trace of the attempt. */
-    default void onStart() {}
+    /** Reports that the method is about to be called. Called on the method's thread, with the context of its log lines. */
+    default void onStart(LogContext logContext) {}
 
     /** Returns the hook for the transactions of the attempt. */
     TransactionHook transactions();

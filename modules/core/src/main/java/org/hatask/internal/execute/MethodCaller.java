@@ -7,7 +7,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.hatask.HaException;
@@ -21,9 +20,10 @@ import org.hatask.internal.attempt.TaskObserver.AttemptOrigin;
 import org.hatask.internal.attempt.TaskObserver.RunObserver;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.LogContext;
 import org.hatask.internal.definition.RetrySettings;
 import org.hatask.internal.execute.StopState.StopCause;
-import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.execute.pool.CallbackThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,8 +79,7 @@ final class MethodCaller {
         this.callerContext = callerContext;
         this.threadState = threadState;
         this.listener = listener;
-        this.cancellations =
-                threadState.clearAfterEachJob(Executors.newCachedThreadPool(EngineThreads.numbered("ha-cancel-")));
+        this.cancellations = threadState.clearAfterEachJob(CallbackThreads.unlimited("ha-cancel-"));
         this.retryLog = new RetryLog(nanoTime);
     }
 
@@ -149,12 +148,9 @@ final class MethodCaller {
         Object result = null;
         Throwable error = null;
         try {
-            // Before the context of the caller is restored, which may contain the trace id of the caller.
-            runningAttempt.reportStartToJournal();
             result = TaskContext.callWith(runningAttempt, () -> {
                 if (!runningAttempt.isOnCallerThread()) {
-                    restoreCallerContext(runningAttempt);
-                    putLogContext(attempt);
+                    enterContext(runningAttempt);
                 }
                 runningAttempt.openChildren(childrenFactory);
                 return body.call();
@@ -171,6 +167,16 @@ final class MethodCaller {
         StopCause stop = awaitsFuture ? null : runningAttempt.end(error != null);
         observed.returned();
         return new MethodResult(observed, result, error, stop, !awaitsFuture);
+    }
+
+    private void enterContext(RunningAttempt runningAttempt) {
+        try {
+            restoreCallerContext(runningAttempt);
+        } finally {
+            // The caller's context can replace the whole MDC. If its user is rejected, that failure is logged too.
+            putLogContext(runningAttempt.details());
+            runningAttempt.setLogContext(LogContext.current());
+        }
     }
 
     private void restoreCallerContext(RunningAttempt runningAttempt) {
@@ -190,9 +196,8 @@ final class MethodCaller {
      * attempt.
      */
     private static void putLogContext(Attempt attempt) {
-        MDC.put("ha.task.name", attempt.task().name());
-        MDC.put("ha.task.id", attempt.taskId());
-        MDC.put("ha.task.attempt", Integer.toString(attempt.number()));
+        LogContext.fieldsOf(attempt.task().name(), attempt.taskId(), attempt.number())
+                .forEach(MDC::put);
         if (attempt.epoch() != 0) {
             MDC.put("ha.epoch", Long.toString(attempt.epoch()));
         }
@@ -205,7 +210,7 @@ final class MethodCaller {
         long took = now - startNanos;
         Outcome outcome = sealChildren(runningAttempt, dropIfLate(runningAttempt, original, now));
         if (outcome instanceof Outcome.Failed failed && !runningAttempt.isDurable()) {
-            logFailure(runningAttempt, failed);
+            runningAttempt.logContext().run(() -> logFailure(runningAttempt, failed));
         }
         returned.observed().finished(outcome, took);
         listener.finished(runningAttempt, outcome, took);
@@ -328,10 +333,12 @@ final class MethodCaller {
         if (hook != null && committed != null) {
             if (error != null) {
                 hook.onFailureAfterCommit(error);
-                log.warn(
-                        "Task {} threw after its transaction had committed. The task has succeeded and does not run again",
-                        attempt,
-                        error);
+                runningAttempt
+                        .logContext()
+                        .run(() -> log.warn(
+                                "Task {} threw after its transaction had committed. The task has succeeded and does not run again",
+                                attempt,
+                                error));
             }
             return committed;
         }

@@ -21,6 +21,7 @@ import org.hatask.internal.attempt.SlotListener;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.context.LogContext;
 import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.jspecify.annotations.NonNull;
@@ -55,6 +56,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private volatile @Nullable Children children;
     private volatile boolean failedMasterCheck;
     private volatile boolean onCallerThread;
+    private volatile @Nullable LogContext logContext;
 
     /** Null unless the attempt has had to wait for other attempts. */
     private volatile @Nullable BooleanSupplier leaveQueue;
@@ -187,11 +189,18 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return children;
     }
 
-    /** See {@link Journal#onStart}. */
-    void reportStartToJournal() {
+    /** Keeps the context of the method's log lines, and passes it to {@link Journal#onStart}. */
+    void setLogContext(LogContext context) {
+        logContext = context;
         if (journal != null) {
-            journal.onStart();
+            journal.onStart(context);
         }
+    }
+
+    /** Returns the context in which to log the attempt's failure. */
+    LogContext logContext() {
+        LogContext context = logContext;
+        return context != null ? context : LogContext.of(task(), taskId(), attempt());
     }
 
     /** See {@link Journal#holdsLimit}. */

@@ -43,6 +43,7 @@ import org.hatask.integration.TasksInH2;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.worker.FailureLog;
 import org.hatask.support.EachGeneration;
 import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
@@ -351,6 +352,26 @@ class TracingTest {
                         .containsEntry("ha.task.id", tag(run, "ha.task.id"))
                         .containsEntry("traceId", root().getTraceId())
                         .containsEntry("customer", "c7"));
+    }
+
+    @Test
+    void theLineWithTheExceptionOfAFailedTaskHasTheFieldsOfTheTasksOwnLines() throws Exception {
+        Lines failures = new Lines();
+        failures.start();
+        Logger engineLog = (Logger) LoggerFactory.getLogger(FailureLog.class);
+        engineLog.addAppender(failures);
+        try {
+            called(() -> desk().report("broken"));
+
+            await().untilAsserted(() -> assertThat(failures.lines)
+                    .filteredOn(line -> line.text().endsWith("no report"))
+                    .extracting(Lines.Line::context)
+                    .isEqualTo(LINES.contexts("reporting broken"))
+                    .singleElement()
+                    .satisfies(context -> assertThat(context).containsKeys("ha.task.id", "traceId")));
+        } finally {
+            engineLog.detachAppender(failures);
+        }
     }
 
     @Test

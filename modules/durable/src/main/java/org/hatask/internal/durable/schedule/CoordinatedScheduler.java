@@ -29,6 +29,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.RoleRule;
+import org.hatask.internal.context.LogContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.dispatch.RetryPolicy;
 import org.hatask.internal.durable.model.Avoidance;
@@ -91,7 +92,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private volatile boolean shutdownBegun;
     private volatile boolean stopping;
 
-    private record OwnAttempt(Attempt attempt, CompletableFuture<Outcome> outcome) {}
+    private record OwnAttempt(Attempt attempt, RunJournal journal, CompletableFuture<Outcome> outcome) {}
 
     public CoordinatedScheduler(List<TaskDefinition> tasks, DurableDependencies dependencies, InstantSource clock) {
         this.tasks = tasks;
@@ -227,7 +228,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private OwnAttempt submit(TaskDefinition task, Instant planned, int number) {
         Attempt attempt = Attempt.ofRun(
                 task,
-                task.name() + "@" + planned,
+                runId(task, planned),
                 number,
                 partition(task),
                 epoch(task),
@@ -235,10 +236,12 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 self().id(),
                 "",
                 Trace.NONE);
-        CompletableFuture<Outcome> outcome = dependencies
-                .executor()
-                .submit(attempt, () -> new Object[0], new RunJournal(planned, dependencies.storeAdvice()));
-        return new OwnAttempt(attempt, outcome);
+        RunJournal journal = new RunJournal(planned, dependencies.storeAdvice());
+        return new OwnAttempt(attempt, journal, dependencies.executor().submit(attempt, () -> new Object[0], journal));
+    }
+
+    private static String runId(TaskDefinition task, Instant planned) {
+        return task.name() + "@" + planned;
     }
 
     /** Applies the outcome if the attempt has ended. A shutdown counts neither as a failure of the run nor as a node death. */
@@ -399,17 +402,22 @@ public final class CoordinatedScheduler implements AutoCloseable {
         Outcome outcome = own != null && own.outcome().isDone() ? own.outcome().join() : null;
         Throwable thrown = outcome instanceof Outcome.Failed failed ? failed.error() : null;
         Instant planned = Objects.requireNonNull(before.timetable()).next();
-        if (after.failure() != null && !after.failure().equals(before.failure())) {
-            log.error(
+        int number = Objects.requireNonNull(before.run()).attempt();
+        LogContext context = Objects.requireNonNullElseGet(
+                own == null ? null : own.journal().logContext,
+                () -> LogContext.of(task.name(), runId(task, planned), number));
+        CoordinatedSchedule.RunFailure failure = after.failure();
+        if (failure != null && !failure.equals(before.failure())) {
+            context.run(() -> log.error(
                     "The run of task {}, planned for {}, failed and is not repeated: {}",
                     task,
                     planned,
-                    after.failure().error(),
-                    thrown);
+                    failure.error(),
+                    thrown));
         } else if (after.run() != null && !(outcome instanceof Outcome.Snoozed)) {
             String line = "The run of task " + task + ", planned for " + planned
                     + ", has not finished and continues at " + after.run().dueAt();
-            retryLog.warn(log, line, task.name(), thrown);
+            context.run(() -> retryLog.warn(log, line, task.name(), thrown));
         }
     }
 
@@ -467,7 +475,21 @@ public final class CoordinatedScheduler implements AutoCloseable {
     }
 
     /** Supplies the scheduled time. A run without a task store has no progress and no checkpoint. */
-    private record RunJournal(Instant planned, String storeAdvice) implements Journal {
+    private static final class RunJournal implements Journal {
+
+        private final Instant planned;
+        private final String storeAdvice;
+        private volatile @Nullable LogContext logContext;
+
+        RunJournal(Instant planned, String storeAdvice) {
+            this.planned = planned;
+            this.storeAdvice = storeAdvice;
+        }
+
+        @Override
+        public void onStart(LogContext context) {
+            logContext = context;
+        }
 
         @Override
         public Optional<Instant> scheduledTime() {

@@ -18,6 +18,7 @@ import org.hatask.TaskStoreException;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskCodec;
+import org.hatask.internal.context.LogContext;
 import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.Checkpoint.Change;
 import org.hatask.internal.durable.model.JournalStore;
@@ -33,7 +34,6 @@ import org.hatask.internal.durable.transaction.FailuresAfterCommit;
 import org.hatask.internal.execute.Children;
 import org.hatask.internal.execute.Journal;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.MDC;
 
 /**
  * Stores the progress and the checkpoints of a running attempt. The {@code ClaimLoop} writes progress periodically.
@@ -56,7 +56,6 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
     private final AttemptSteps steps;
     private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
     private volatile @Nullable Children staging;
-    private volatile @Nullable String traceId;
 
     AttemptJournal(
             ClaimedTask claimed,
@@ -85,15 +84,14 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
         staging = children;
     }
 
-    /** Reads the trace id from the log context, into which every tracer of Spring Boot puts the id. */
     @Override
-    public void onStart() {
-        traceId = MDC.get("traceId");
+    public void onStart(LogContext logContext) {
+        claimed.setLogContext(logContext);
     }
 
     /** Adds the trace id, if there is one, to the running attempt of the record. */
     TaskRecord withTraceId(TaskRecord record) {
-        String id = traceId;
+        String id = claimed.logContext().traceId();
         return id == null ? record : record.edit(draft -> draft.editLastAttempt(last -> last.withTraceId(id)));
     }
 

@@ -356,9 +356,9 @@ public final class AttemptRunner {
         whenComplete(written, (result, error) -> {
             try {
                 if (result == WriteResult.WRITTEN) {
-                    FailureLog.logIfFailed(before, claimed.record(), thrown, retryLog);
+                    FailureLog.logIfFailed(before, claimed.record(), thrown, claimed.logContext(), retryLog);
                 } else if (error != null && thrown != null) {
-                    FailureLog.logError("Task " + claimed + " failed, and its exception could not be stored", thrown);
+                    FailureLog.logUnstored(claimed, thrown);
                 }
                 remove(claimed, result, error);
             } finally {

@@ -11,6 +11,7 @@ import org.hatask.Role;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.context.LogContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.transaction.Claim;
@@ -64,6 +65,7 @@ public final class ClaimedTask implements Claim {
     private volatile ClaimState state = ClaimState.WAITING;
     private volatile TaskRecord record;
     private volatile @Nullable Attempt attempt;
+    private volatile @Nullable LogContext logContext;
     private volatile long startNanos;
     private volatile boolean outOfMemory;
     private volatile boolean recordsState;
@@ -108,6 +110,16 @@ public final class ClaimedTask implements Claim {
     /** Returns a future that completes after the final change was reported, with the exception of the method or with null. */
     public CompletableFuture<@Nullable Throwable> ended() {
         return ended;
+    }
+
+    void setLogContext(LogContext logContext) {
+        this.logContext = logContext;
+    }
+
+    /** Returns the context of the log lines of the task's method, also after the method has ended. */
+    LogContext logContext() {
+        LogContext context = logContext;
+        return context != null ? context : LogContext.of(record.task(), record.id(), record.attempt());
     }
 
     public String worker() {

@@ -1,6 +1,7 @@
 package org.hatask.internal.durable.worker;
 
 import org.hatask.TaskState;
+import org.hatask.internal.context.LogContext;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.FailureHandlers;
@@ -21,15 +22,18 @@ public final class FailureLog {
 
     /** Logs a change for which this node has no exception of the task's method. */
     public static void logIfFailed(TaskRecord before, TaskRecord after) {
-        logIfFailed(before, after, null, new RetryLog(System::nanoTime));
+        LogContext context = LogContext.of(before.task(), before.id(), before.attempt());
+        logIfFailed(before, after, null, context, new RetryLog(System::nanoTime));
     }
 
     /**
      * Logs a final failure at ERROR, a failed attempt that will be retried at WARN, and nothing for other changes.
      *
      * @param thrown the exception of the task's method, or null
+     * @param context gives the line the fields and the trace of the attempt
      */
-    static void logIfFailed(TaskRecord before, TaskRecord after, @Nullable Throwable thrown, RetryLog retryLog) {
+    static void logIfFailed(
+            TaskRecord before, TaskRecord after, @Nullable Throwable thrown, LogContext context, RetryLog retryLog) {
         TaskFailure failure = after.failure();
         if (failure == null) {
             return;
@@ -41,25 +45,24 @@ public final class FailureLog {
                             + before.schedule().scheduledFor() + ", failed and is not repeated: " + error
                     : "Durable task " + before.task() + " " + before.id() + " is " + after.state()
                             + " and does not run again unless an operator retries it: " + error;
-            logError(line, thrown);
+            context.run(() -> write(Level.ERROR, line, thrown));
         } else if (after.state() == TaskState.RETRY_WAIT && after.hasFailedAttemptOf(before)) {
             String line = "Attempt " + before.attempt() + " of task " + before.task() + " " + before.id()
                     + " failed and is retried at " + after.dueAt() + ": " + error;
-            retryLog.warn(log, line, before.task(), thrown);
+            context.run(() -> retryLog.warn(log, line, before.task(), thrown));
         }
     }
 
     /** Logs the exception of an attempt that counts as interrupted, because the task store keeps only its type. */
     static void logShutdown(ClaimedTask claimed, Throwable thrown) {
-        write(
-                Level.WARN,
-                "Task " + claimed
-                        + " threw an exception during the shutdown of this node. The attempt counts as interrupted",
-                thrown);
+        String line = "Task " + claimed
+                + " threw an exception during the shutdown of this node. The attempt counts as interrupted";
+        claimed.logContext().run(() -> write(Level.WARN, line, thrown));
     }
 
-    static void logError(String line, @Nullable Throwable thrown) {
-        write(Level.ERROR, line, thrown);
+    static void logUnstored(ClaimedTask claimed, Throwable thrown) {
+        String line = "Task " + claimed + " failed, and its exception could not be stored";
+        claimed.logContext().run(() -> write(Level.ERROR, line, thrown));
     }
 
     private static void write(Level level, String line, @Nullable Throwable thrown) {

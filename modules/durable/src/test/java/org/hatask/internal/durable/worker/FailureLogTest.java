@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.NodeLoss;
+import org.hatask.internal.context.LogContext;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -33,7 +34,7 @@ class FailureLogTest {
         TaskRecord failed =
                 Transitions.markFailed(running, now, new TaskFailure(TaskFailure.Kind.THREW, "no mailbox", null), null);
 
-        FailureLog.logIfFailed(running, failed, chain, new RetryLog(System::nanoTime));
+        FailureLog.logIfFailed(running, failed, chain, LogContext.current(), new RetryLog(System::nanoTime));
 
         assertThat(output).containsOnlyOnce("Durable task mail t1 is FAILED");
     }
@@ -62,7 +63,11 @@ class FailureLogTest {
                 .claimedBy(new Lease("w.1", "n1"), now, 0, NodeLoss.RERUN);
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, thrown.getMessage(), null);
         FailureLog.logIfFailed(
-                running, Transitions.markFailed(running, now, failure, Duration.ofSeconds(1)), thrown, retryLog);
+                running,
+                Transitions.markFailed(running, now, failure, Duration.ofSeconds(1)),
+                thrown,
+                LogContext.current(),
+                retryLog);
     }
 
     private static final class WithoutTrace extends RuntimeException {

@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -49,6 +53,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.ApplicationContext;
@@ -378,6 +383,31 @@ class SchedulesWithoutStoreTest {
         broken = false;
         cluster.moveClock(Duration.ofDays(1));
         awaitConcern("do not balance", false);
+    }
+
+    @Test
+    void theLineWithTheExceptionOfARunHasTheLogContextOfThatRun() {
+        List<Map<String, String>> contexts = new CopyOnWriteArrayList<>();
+        AppenderBase<ILoggingEvent> failures = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent line) {
+                if (line.getThrowableProxy() != null) {
+                    contexts.add(line.getMDCPropertyMap());
+                }
+            }
+        };
+        failures.start();
+        cluster.add("n1", EVERY_SECOND);
+        Logger log = (Logger) LoggerFactory.getLogger(CoordinatedScheduler.class);
+        log.addAppender(failures);
+        try {
+            broken = true;
+
+            await().atMost(TestNodes.TIMEOUT).until(() -> !contexts.isEmpty());
+        } finally {
+            log.detachAppender(failures);
+        }
+        assertThat(contexts.get(0)).containsEntry("ha.task.name", "job").containsKeys("ha.task.id", "ha.task.attempt");
     }
 
     @Test

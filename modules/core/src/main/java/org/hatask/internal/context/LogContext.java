@@ -1,0 +1,53 @@
+package org.hatask.internal.context;
+
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.MDC;
+
+/**
+ * The fields that a thread's log lines get: its MDC, and the trace from which a Java agent adds further fields. A failure is logged after
+ * the attempt has left its thread, and this copy gives that line the fields of the task's own lines. Immutable.
+ */
+public final class LogContext {
+
+    private final Map<String, String> fields;
+    private final TraceContext trace;
+
+    private LogContext(Map<String, String> fields, TraceContext trace) {
+        this.fields = fields;
+        this.trace = trace;
+    }
+
+    /** Copies the context of the current thread. */
+    public static LogContext current() {
+        return new LogContext(Objects.requireNonNullElse(MDC.getCopyOfContextMap(), Map.of()), TraceContext.current());
+    }
+
+    /** Returns the context for an attempt whose method has not run on this node, and which therefore has no trace. */
+    public static LogContext of(String task, String taskId, int attempt) {
+        return new LogContext(fieldsOf(task, taskId, attempt), TraceContext.none());
+    }
+
+    /** Returns the entries of the MDC that identify an attempt. */
+    public static Map<String, String> fieldsOf(String task, String taskId, int attempt) {
+        return Map.of("ha.task.name", task, "ha.task.id", taskId, "ha.task.attempt", Integer.toString(attempt));
+    }
+
+    /** Returns the id of the trace, if there is one. Every tracer of Spring Boot puts it into the MDC, but an agent does not. */
+    public @Nullable String traceId() {
+        String id = trace.traceId();
+        return id != null ? id : fields.get("traceId");
+    }
+
+    /** Runs statements that log in this context, and then restores the context of the current thread. */
+    public void run(Runnable statements) {
+        Map<String, String> previous = Objects.requireNonNullElse(MDC.getCopyOfContextMap(), Map.of());
+        try (TraceContext.Scope scope = trace.open()) {
+            MDC.setContextMap(fields);
+            statements.run();
+        } finally {
+            MDC.setContextMap(previous);
+        }
+    }
+}
