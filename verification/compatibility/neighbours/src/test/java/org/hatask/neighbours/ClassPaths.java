@@ -28,9 +28,9 @@ import org.eclipse.aether.resolution.DependencyRequest;
 import org.eclipse.aether.util.filter.DependencyFilterUtils;
 
 /**
- * Writes a POM for each {@link Neighbour}, without and with the starter, and lets Maven's resolver compute its class path. Each POM is
- * resolved by itself, because the versions and the exclusions that win depend on the whole POM. The build runs this class before the
- * tests.
+ * Writes a POM for each {@link Neighbour}, without and with the starter, and for each {@link AgentSetup}. Maven's resolver computes the
+ * class path of each POM by itself, because the versions and the exclusions that win depend on the whole POM. The build runs this class
+ * before the tests.
  */
 public final class ClassPaths implements WorkspaceReader {
 
@@ -67,8 +67,11 @@ public final class ClassPaths implements WorkspaceReader {
                 .build();
         try (Context maven = Runtimes.INSTANCE.getRuntime().create(settings)) {
             for (Neighbour neighbour : Neighbour.values()) {
-                classPaths.write(maven, neighbour, false);
-                classPaths.write(maven, neighbour, true);
+                classPaths.write(maven, name(neighbour, false), neighbour.project, false);
+                classPaths.write(maven, name(neighbour, true), neighbour.project, true);
+            }
+            for (AgentSetup setup : AgentSetup.values()) {
+                classPaths.write(maven, setup.name(), setup.project, true);
             }
         }
     }
@@ -78,15 +81,18 @@ public final class ClassPaths implements WorkspaceReader {
     }
 
     static List<Path> read(Neighbour neighbour, boolean withStarter) throws IOException {
-        return Files.readAllLines(OUTPUT.resolve(name(neighbour, withStarter) + ".txt")).stream()
+        return read(name(neighbour, withStarter));
+    }
+
+    static List<Path> read(String name) throws IOException {
+        return Files.readAllLines(OUTPUT.resolve(name + ".txt")).stream()
                 .map(Path::of)
                 .toList();
     }
 
-    private void write(Context maven, Neighbour neighbour, boolean withStarter)
+    private void write(Context maven, String name, Neighbour.Project project, boolean withStarter)
             throws IOException, RepositoryException {
-        String name = name(neighbour, withStarter);
-        poms.put(name, Files.writeString(OUTPUT.resolve(name + ".pom"), pom(name, neighbour.project, withStarter)));
+        poms.put(name, Files.writeString(OUTPUT.resolve(name + ".pom"), pom(name, project, withStarter)));
 
         var session = new DefaultRepositorySystemSession(maven.repositorySystemSession()).setWorkspaceReader(this);
         Artifact application = new DefaultArtifact("org.hatask", name, "pom", version);

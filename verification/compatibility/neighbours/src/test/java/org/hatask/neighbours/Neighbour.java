@@ -89,7 +89,7 @@ enum Neighbour {
         final List<String> dependencies = new ArrayList<>();
         final List<String> properties = new ArrayList<>();
 
-        private Project(String bootVersion) {
+        Project(String bootVersion) {
             this.bootVersion = bootVersion;
         }
 
@@ -105,7 +105,7 @@ enum Neighbour {
             return bootVersion.startsWith("3.");
         }
 
-        private Project add(String dependency) {
+        Project add(String dependency) {
             dependencies.add(dependency);
             return this;
         }
@@ -120,11 +120,11 @@ enum Neighbour {
             return this;
         }
 
-        private Project boot(String starter) {
+        Project boot(String starter) {
             return add("org.springframework.boot:spring-boot-starter-" + starter);
         }
 
-        private Project web() {
+        Project web() {
             return isBoot3() ? boot("web") : boot("webmvc").boot("restclient");
         }
 

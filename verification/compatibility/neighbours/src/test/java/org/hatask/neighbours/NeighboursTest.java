@@ -161,7 +161,8 @@ class NeighboursTest {
 
     private record RunningApplication(JavaProcess process, int port) implements AutoCloseable {
 
-        static RunningApplication start(Neighbour neighbour, boolean withStarter, String... arguments) throws IOException {
+        static RunningApplication start(Neighbour neighbour, boolean withStarter, String... arguments)
+                throws IOException {
             String name = ClassPaths.name(neighbour, withStarter);
             Path directory = Files.createTempDirectory(name + "-");
             List<Path> classPath = new ArrayList<>(List.of(Path.of("target", "test-classes")));
