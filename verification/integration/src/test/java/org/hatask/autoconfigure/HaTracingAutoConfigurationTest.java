@@ -14,7 +14,9 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Scope;
+import io.opentelemetry.context.propagation.ContextPropagators;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
@@ -150,6 +152,7 @@ class HaTracingAutoConfigurationTest {
         return runner.withBean(
                         OpenTelemetry.class,
                         () -> OpenTelemetrySdk.builder()
+                                .setPropagators(ContextPropagators.create(W3CTraceContextPropagator.getInstance()))
                                 .setTracerProvider(SdkTracerProvider.builder()
                                         .addSpanProcessor(SimpleSpanProcessor.create(spans))
                                         .build())
@@ -179,6 +182,12 @@ class HaTracingAutoConfigurationTest {
                         .isEqualTo("not_run");
             });
         });
+    }
+
+    @Test
+    void anOpenTelemetryBeanThatServesOnlyLogsCausesNoObservation() {
+        runner.withBean(OpenTelemetry.class, () -> OpenTelemetrySdk.builder().build())
+                .run(context -> assertThat(observedCall(context)).isSameAs(TaskObserver.CallObserver.NONE));
     }
 
     @Test

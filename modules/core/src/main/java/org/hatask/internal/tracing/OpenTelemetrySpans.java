@@ -62,7 +62,12 @@ final class OpenTelemetrySpans implements ObservationHandler<Observation.Context
         OpenTelemetry openTelemetry = hasAgent()
                 ? GlobalOpenTelemetry.get()
                 : beans.getBeanProvider(OpenTelemetry.class).getIfUnique();
-        return Optional.ofNullable(openTelemetry).map(OpenTelemetrySpans::new);
+        // Spring Boot also declares such a bean for logs or metrics alone. Without a propagator, no trace could follow
+        // a task.
+        return Optional.ofNullable(openTelemetry)
+                .filter(found ->
+                        !found.getPropagators().getTextMapPropagator().fields().isEmpty())
+                .map(OpenTelemetrySpans::new);
     }
 
     /** The API cannot tell. But OpenTelemetry's agent replaces the API's spans, and Datadog's bridge replaces its tracers. */
