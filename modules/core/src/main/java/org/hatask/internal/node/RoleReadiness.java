@@ -7,6 +7,8 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.execute.pool.CallbackThreads;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationListener;
@@ -21,6 +23,8 @@ import org.springframework.context.ConfigurableApplicationContext;
  * <p>The lock guards the fields and orders the published changes.
  */
 final class RoleReadiness implements ClusterListener {
+
+    private static final Logger log = LoggerFactory.getLogger(RoleReadiness.class);
 
     private final ConfigurableApplicationContext context;
     private final ClusterState cluster;
@@ -91,7 +95,16 @@ final class RoleReadiness implements ClusterListener {
     void update() {
         // Queued cluster events may still request an update after the shutdown.
         if (!closed) {
-            publisher.execute(this::publishIfChanged);
+            publisher.execute(this::publishOrLog);
+        }
+    }
+
+    private void publishOrLog() {
+        try {
+            publishIfChanged();
+        } catch (RuntimeException e) {
+            log.error(
+                    "A listener for the readiness of this node failed. Fix the listener that the stack trace shows", e);
         }
     }
 
