@@ -206,8 +206,8 @@ class ArchitectureTest {
             onlyUsedBy(List.of("autoconfigure..", "metrics", "tracing"), "io.micrometer..");
 
     @ArchTest
-    static final ArchRule onlyTracingAndTheContextUseOpenTelemetry =
-            onlyUsedBy(List.of("tracing", "context"), "io.opentelemetry..");
+    static final ArchRule onlyTracingAndTheEngineThreadsUseOpenTelemetry =
+            onlyUsedBy(List.of("tracing", "supervision"), "io.opentelemetry..");
 
     @ArchTest
     static final ArchRule onlyTheConsoleAndTheUserContextUseSpringSecurity =

@@ -1,4 +1,4 @@
-package org.hatask.internal.context;
+package org.hatask.internal.supervision;
 
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanContext;
@@ -38,7 +38,7 @@ public sealed class TraceContext {
     }
 
     /** Returns a context without a span. */
-    static TraceContext none() {
+    public static TraceContext none() {
         return HAS_API ? WithApi.withoutSpan() : WITHOUT_API;
     }
 
@@ -58,8 +58,7 @@ public sealed class TraceContext {
     }
 
     /** Returns null if there is no span. */
-    @Nullable
-    String traceId() {
+    public @Nullable String traceId() {
         return null;
     }
 
@@ -104,8 +103,7 @@ public sealed class TraceContext {
         }
 
         @Override
-        @Nullable
-        String traceId() {
+        public @Nullable String traceId() {
             SpanContext span = Span.fromContext(context).getSpanContext();
             return span.isValid() ? span.getTraceId() : null;
         }

@@ -1,4 +1,7 @@
-/** Creates the engine's threads, keeps them running through errors, and detects when the engine cannot recover. */
+/**
+ * Creates the engine's threads, keeps them running through errors and out of the application's traces, and detects when the engine cannot
+ * recover.
+ */
 @NullMarked
 package org.hatask.internal.supervision;
 

@@ -2,6 +2,7 @@ package org.hatask.internal.context;
 
 import java.util.Map;
 import java.util.Objects;
+import org.hatask.internal.supervision.TraceContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
@@ -13,20 +14,31 @@ public final class LogContext {
 
     private final Map<String, String> fields;
     private final TraceContext trace;
+    private final @Nullable String traceId;
 
-    private LogContext(Map<String, String> fields, TraceContext trace) {
+    private LogContext(Map<String, String> fields, TraceContext trace, @Nullable String traceId) {
         this.fields = fields;
         this.trace = trace;
+        this.traceId = traceId;
     }
 
-    /** Copies the context of the current thread. */
-    public static LogContext current() {
-        return new LogContext(Objects.requireNonNullElse(MDC.getCopyOfContextMap(), Map.of()), TraceContext.current());
+    /**
+     * Copies the context of the current thread.
+     *
+     * @param idOfTracer the trace id that a tracer of Spring Boot has put into the MDC. An agent puts none there
+     */
+    public static LogContext current(@Nullable String idOfTracer) {
+        TraceContext trace = TraceContext.current();
+        return new LogContext(copyOfMdc(), trace, idOfTracer != null ? idOfTracer : trace.traceId());
+    }
+
+    private static Map<String, String> copyOfMdc() {
+        return Objects.requireNonNullElse(MDC.getCopyOfContextMap(), Map.of());
     }
 
     /** Returns the context for an attempt whose method has not run on this node, and which therefore has no trace. */
     public static LogContext of(String task, String taskId, int attempt) {
-        return new LogContext(fieldsOf(task, taskId, attempt), TraceContext.none());
+        return new LogContext(fieldsOf(task, taskId, attempt), TraceContext.none(), null);
     }
 
     /** Returns the entries of the MDC that identify an attempt. */
@@ -34,15 +46,14 @@ public final class LogContext {
         return Map.of("ha.task.name", task, "ha.task.id", taskId, "ha.task.attempt", Integer.toString(attempt));
     }
 
-    /** Returns the id of the trace, if there is one. Every tracer of Spring Boot puts it into the MDC, but an agent does not. */
+    /** Returns the id of the trace, if there is one. */
     public @Nullable String traceId() {
-        String id = trace.traceId();
-        return id != null ? id : fields.get("traceId");
+        return traceId;
     }
 
     /** Runs statements that log in this context, and then restores the context of the current thread. */
     public void run(Runnable statements) {
-        Map<String, String> previous = Objects.requireNonNullElse(MDC.getCopyOfContextMap(), Map.of());
+        Map<String, String> previous = copyOfMdc();
         try (TraceContext.Scope scope = trace.open()) {
             MDC.setContextMap(fields);
             statements.run();

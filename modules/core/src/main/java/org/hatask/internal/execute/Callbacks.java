@@ -3,7 +3,7 @@ package org.hatask.internal.execute;
 import java.util.concurrent.Executor;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.context.CallerContext;
-import org.hatask.internal.context.TraceContext;
+import org.hatask.internal.supervision.TraceContext;
 import org.jspecify.annotations.Nullable;
 
 /**

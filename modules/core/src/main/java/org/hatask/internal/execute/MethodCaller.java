@@ -170,12 +170,14 @@ final class MethodCaller {
     }
 
     private void enterContext(RunningAttempt runningAttempt) {
+        // The caller's context can replace the whole MDC.
+        String traceId = MDC.get("traceId");
         try {
             restoreCallerContext(runningAttempt);
         } finally {
-            // The caller's context can replace the whole MDC. If its user is rejected, that failure is logged too.
+            // If the caller's user is rejected, that failure is logged too.
             putLogContext(runningAttempt.details());
-            runningAttempt.setLogContext(LogContext.current());
+            runningAttempt.setLogContext(LogContext.current(traceId));
         }
     }
 

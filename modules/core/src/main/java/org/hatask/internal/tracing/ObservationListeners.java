@@ -6,7 +6,7 @@ import io.micrometer.observation.ObservationRegistry;
 import java.util.List;
 import java.util.Optional;
 import org.hatask.internal.attempt.TaskObserver;
-import org.hatask.internal.context.TraceContext;
+import org.hatask.internal.supervision.TraceContext;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.context.ApplicationContext;

@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.hatask.internal.context.TraceContext;
+import org.hatask.internal.supervision.TraceContext;
 import org.hatask.internal.text.Durations;
 
 /**

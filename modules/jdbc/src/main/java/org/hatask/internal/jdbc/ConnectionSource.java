@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.sql.DataSource;
 import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.supervision.TraceContext;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -167,7 +168,8 @@ public final class ConnectionSource {
     static <T> CompletableFuture<T> inBackground(Callable<T> work) {
         CompletableFuture<T> result = new CompletableFuture<>();
         Runnable complete = () -> {
-            try {
+            // Like those of a ConnectionQuota, these statements must start no trace.
+            try (TraceContext.Scope scope = TraceContext.unsampled().open()) {
                 result.complete(work.call());
             } catch (Exception | Error e) {
                 result.completeExceptionally(e);

@@ -46,6 +46,7 @@ class AgentsTest {
     private static final int REQUESTS = 40;
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
+    private static final String HIKARI = "com.zaxxer.hikari.HikariDataSource";
     private static final String OWN_SCOPE = "org.hatask";
     private static final TestHttp HTTP = new TestHttp();
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -92,6 +93,9 @@ class AgentsTest {
 
         SoftAssertions.assertSoftly(softly -> {
             work().forEach(work -> checkContext(softly, work, setup.hasApi()));
+            softly.assertThat(lines().filter(line -> setup.hasApi() && line.has("trace_id")))
+                    .as("the lines of the engine's timers")
+                    .noneMatch(line -> line.path("thread_name").asText().equals("ha-coordination"));
             failures().forEach(line -> checkFailure(softly, line, setup.hasApi()));
             nodes.forEach(node -> softly.assertThat(node.log().contains("runs without the context value"))
                     .as("a warning about a context value")
@@ -230,6 +234,8 @@ class AgentsTest {
                         "--logging.structured.format.console=logstash",
                         "--spring.datasource.url=" + database.url(),
                         "--spring.datasource.username=" + database.user(),
+                        // HA Task borrows its connections from any other data source than HikariCP's.
+                        "--spring.datasource.type=" + (index == 0 ? HIKARI : "org.postgresql.ds.PGSimpleDataSource"),
                         "--server.address=127.0.0.1",
                         "--server.port=" + ports[index],
                         "--management.endpoints.web.exposure.include=ha",

@@ -34,7 +34,7 @@ class FailureLogTest {
         TaskRecord failed =
                 Transitions.markFailed(running, now, new TaskFailure(TaskFailure.Kind.THREW, "no mailbox", null), null);
 
-        FailureLog.logIfFailed(running, failed, chain, LogContext.current(), new RetryLog(System::nanoTime));
+        FailureLog.logIfFailed(running, failed, chain, LogContext.current(null), new RetryLog(System::nanoTime));
 
         assertThat(output).containsOnlyOnce("Durable task mail t1 is FAILED");
     }
@@ -66,7 +66,7 @@ class FailureLogTest {
                 running,
                 Transitions.markFailed(running, now, failure, Duration.ofSeconds(1)),
                 thrown,
-                LogContext.current(),
+                LogContext.current(null),
                 retryLog);
     }
 
