@@ -236,6 +236,11 @@ final class LinkDialler {
             if (!finished.compareAndSet(false, true)) {
                 return;
             }
+            if (peer.tryRepeatDial(error)) {
+                dial(target, peer);
+                abandon();
+                return;
+            }
             String reason = error.reason();
             if (!error.expected()) {
                 warn(reason);

@@ -141,6 +141,16 @@ final class PeerLinks {
         dialling = false;
     }
 
+    /**
+     * Returns whether a failed dial is repeated at once, while its calls keep waiting. A dying process may break one more connection
+     * before it stops listening, and only the refusal of the next dial shows these calls that the process has crashed.
+     */
+    synchronized boolean tryRepeatDial(DialError error) {
+        boolean repeats = dialledBefore && lastDialError == null && error.failure() == DialFailure.BROKEN;
+        lastDialError = error;
+        return repeats;
+    }
+
     /** Records a failed dial and returns the calls that were waiting for the dial. */
     synchronized List<PendingCall> dialFailed(DialError error, long now) {
         dialling = false;

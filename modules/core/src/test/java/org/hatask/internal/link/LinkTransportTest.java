@@ -529,6 +529,28 @@ class LinkTransportTest {
         assertThat(a.transport.isGone(silent)).isFalse();
     }
 
+    @Test
+    void aCallThatMeetsTheLastMomentOfADyingProcessFindsThatProcessGone() throws Exception {
+        TestNode a = start("a", TestNode.settings(Duration.ofHours(1), 32));
+        TestNode b = start("b");
+        TcpProxy proxy = keep(new TcpProxy(b.port()));
+        Node target = b.advertisePort(proxy.port());
+        assertThat(TestTasks.get(a.call(target, "x"))).isEqualTo(new Outcome.Succeeded("x"));
+        proxy.cut();
+        await().until(() -> !a.transport.hasLink(target));
+        ServerSocket dying = keep(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
+        dying.setSoTimeout(30_000);
+
+        CompletableFuture<Boolean> gone = a.call(TestNode.node(target, dying.getLocalPort()), "x")
+                .thenApply(outcome -> a.transport.isGone(target));
+        try (Socket accepted = dying.accept()) {
+            accepted.setSoLinger(true, 0);
+            dying.close();
+        }
+
+        assertThat(gone).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(true);
+    }
+
     /** A dying process closes its sockets one by one, and the listening socket may be the last. */
     @Test
     void aWatchedProcessThatResetsAndThenRefusesConnectionsIsReportedBeforeTheNextTick() throws Exception {
