@@ -18,7 +18,7 @@ import java.lang.annotation.Target;
  * <p><b>A retry repeats the method's effects,</b> so make the method idempotent. {@link TaskContext#taskId()} is the
  * same in all attempts, and can serve as an idempotency key.
  *
- * <p>A direct call that kills its node can kill as many nodes as it has attempts. After two lost nodes, it only spares the last node that
+ * <p>A direct call that kills its node can kill as many nodes as it has attempts. After two crashes, it only spares the last node that
  * could run it.
  *
  * <p>See the pages {@code docs/calls.md} and {@code docs/durable/failures.md} in HA Task's repository.

@@ -158,6 +158,7 @@ public final class Dispatcher implements AutoCloseable {
                 () -> lastMemberStopNanos,
                 labelledNodes::expectsNode,
                 transport::isLeaving,
+                transport::isGone,
                 System::nanoTime,
                 budget,
                 new KeyQueues(executor.queueCapacity()),

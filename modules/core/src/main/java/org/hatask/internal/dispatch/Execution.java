@@ -62,7 +62,7 @@ final class Execution {
         this.startedNanos = now;
         this.selector = new NodeSelector(call.task(), target, history, environment.verdict());
         this.retries = new RetryRules(call, target, selector, history, environment.budget());
-        this.lostNodes = new LostNodes(call);
+        this.lostNodes = new LostNodes(call, environment);
         this.reporter = new CallReporter(call, target, observer, environment);
         this.turn = call.task().flow().isOrdered() ? new KeyTurn(call, environment, now) : null;
         startSearch(now, deadlineFrom(now), now);
@@ -147,6 +147,9 @@ final class Execution {
         target.refresh();
         CallReporter.RunningAttempt running = reporter.running();
         OutcomeQuery pending = query;
+        if (pending == null && outcome instanceof Outcome.Unknown) {
+            lostNodes.onLoss(node);
+        }
         // A call id means that only the connection broke, so the node may still have the outcome.
         if (outcome instanceof Outcome.Unknown unknown && unknown.callId() != 0 && running != null) {
             // If a retry is allowed, the query is sent only once, because a retry is faster than a reconnect.
@@ -179,7 +182,9 @@ final class Execution {
             follow(retries.onFailure(node, failed, call.deadline(startedNanos) - now));
         } else if (outcome instanceof Outcome.Unknown unknown) {
             reporter.warnIfLost(node, unknown, now);
-            follow(retries.onUnknown(node, unknown, call.deadline(startedNanos) - now));
+            RetryRules.Decision decision = retries.onUnknown(node, unknown, call.deadline(startedNanos) - now);
+            lostNodes.markIfCrashed(node, decision.error());
+            follow(decision);
         } else if (outcome instanceof Outcome.NotSent notSent) {
             search.onNotSent(node, notSent);
         } else if (outcome instanceof Outcome.Refused refused) {
@@ -212,9 +217,7 @@ final class Execution {
     private void follow(RetryRules.Decision decision) {
         if (decision instanceof RetryRules.Decision.Retry retry) {
             lastError = retry.error();
-            Outcome.Failed.of(lastError)
-                    .causes()
-                    .forEach(cause -> lostNodes.record(cause, environment.view().get()));
+            Outcome.Failed.of(lastError).causes().forEach(lostNodes::record);
             long start = now + retry.pause().toNanos();
             selector.startRetry(start, retries.isLastChance(call.deadline(startedNanos) - start));
             startSearch(start, deadlineFrom(start), start);

@@ -1,5 +1,7 @@
 package org.hatask.internal.dispatch;
 
+import java.net.ConnectException;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,31 +12,59 @@ import org.hatask.TaskOutcomeUnknownException.Reason;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one call from killing a whole cluster, as an argument that needs too much memory can. A call that has lost two nodes does not start
- * again if only one other node could run it. The losses of the calls that its method has made count too, because a retry repeats those
- * calls. Not thread-safe.
+ * Keeps one call from killing a whole cluster, as an argument that needs too much memory can. A call during which two nodes have crashed
+ * does not start again if only one other node could run it. A lost node has <em>crashed</em> if it refuses connections, and was neither
+ * leaving nor draining.
+ *
+ * <p>The crashes during the calls that the method has made count too, because a retry repeats those calls. Only the node that made such a
+ * call has the proof, so the call's error carries the proof as a suppressed {@link ConnectException}. Not thread-safe.
  */
 final class LostNodes {
 
     private final Call call;
+    private final CallEnvironment environment;
 
     /** By the id of the node, so that a restarted node counts once. */
     private final Map<String, TaskOutcomeUnknownException> losses = new LinkedHashMap<>();
 
     private final Set<String> lostIncarnations = new HashSet<>();
 
-    LostNodes(Call call) {
+    /** Whether the node of the last lost attempt was a member that was not draining. */
+    private boolean wasUp;
+
+    LostNodes(Call call, CallEnvironment environment) {
         this.call = call;
+        this.environment = environment;
     }
 
-    /** Records the error if it reports a lost node. A timeout or an interruption is no such loss. */
-    void record(Throwable error, ClusterView view) {
-        if (error instanceof TaskOutcomeUnknownException loss && loss.reason() == Reason.LOST && loss.node() != null) {
+    /** Reads the state of a node that has just lost an attempt. The node may leave the view while its outcome is queried. */
+    void onLoss(Node node) {
+        wasUp = environment.view().get().members().stream()
+                .anyMatch(member -> member.isSameProcessAs(node) && member.state() == NodeState.UP);
+    }
+
+    /** Adds the proof to the error of the last lost attempt, if its node has crashed. */
+    void markIfCrashed(Node node, Throwable error) {
+        if (wasUp && environment.isGone().test(node) && !environment.isLeaving().test(node)) {
+            mark(error, node.id());
+        }
+    }
+
+    private static void mark(Throwable error, String node) {
+        error.addSuppressed(new ConnectException("Node " + node + " has crashed: it refuses connections"));
+    }
+
+    /** Records the error if it reports a crash. */
+    void record(Throwable error) {
+        if (error instanceof TaskOutcomeUnknownException loss
+                && loss.reason() == Reason.LOST
+                && Arrays.stream(loss.getSuppressed()).anyMatch(ConnectException.class::isInstance)) {
             losses.put(loss.node(), loss);
-            view.member(loss.node()).map(Node::incarnation).ifPresent(lostIncarnations::add);
+            environment.view().get().member(loss.node()).map(Node::incarnation).ifPresent(lostIncarnations::add);
         }
     }
 
@@ -63,7 +93,9 @@ final class LostNodes {
         // The error names the last loss, and its cause the first. So a calling task that fails with this error has lost
         // two nodes too.
         String lastNode = String.valueOf(all.get(all.size() - 1).node());
-        return new TaskOutcomeUnknownException(
+        var error = new TaskOutcomeUnknownException(
                 message, call.task().name(), call.id(), lastNode, Reason.LOST, all.get(0));
+        mark(error, lastNode);
+        return error;
     }
 }

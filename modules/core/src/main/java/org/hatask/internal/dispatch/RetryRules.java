@@ -24,7 +24,7 @@ import org.hatask.internal.health.Verdict;
  *       is free, and a success on another node refunds the retry.
  *   <li>Interrupted by a shutdown or a demotion: like unknown, but the attempt is a rerun.
  *   <li>Interrupted or lost with {@code onNodeLoss = FAIL}: the call fails.
- *   <li>Lost on two nodes: the call itself may kill its nodes, so {@link LostNodes} keeps it from the last node that could run it.
+ *   <li>Lost in two crashes: the call itself may kill its nodes, so {@link LostNodes} keeps it from the last node that could run it.
  * </ul>
  *
  * <p>Not thread-safe.
@@ -39,6 +39,8 @@ final class RetryRules {
 
     /** States what follows an attempt without a result. */
     sealed interface Decision {
+
+        Throwable error();
 
         /** Another attempt follows after the pause. The caller gets the error if no node accepts that attempt. */
         record Retry(Duration pause, Throwable error) implements Decision {}

@@ -123,6 +123,7 @@ abstract class ExecutionFixture {
     private final CallQueues callQueues = new CallQueues(fitness, () -> nanos);
     private final MissingMasters missingMasters = new MissingMasters(ELECTION_WAIT);
     final List<Node> leaving = new ArrayList<>();
+    final List<Node> refusing = new ArrayList<>();
     boolean stopped;
     int depth;
     boolean strategyWantsNone;
@@ -142,11 +143,6 @@ abstract class ExecutionFixture {
                 OperatorCommands.NONE,
                 Assignment.NONE,
                 new CompletableFuture<>());
-    }
-
-    /** Lets a call that was lost on two nodes start again, because more than one node is left. */
-    void addFourthNode() {
-        view = view(view.master(), n1, n2, n3, n4);
     }
 
     @Nullable
@@ -193,6 +189,7 @@ abstract class ExecutionFixture {
                 () -> lastStop,
                 any -> false,
                 node -> leaving.contains(node),
+                node -> leaving.contains(node) || refusing.contains(node),
                 () -> nanos,
                 budget,
                 keyQueues,

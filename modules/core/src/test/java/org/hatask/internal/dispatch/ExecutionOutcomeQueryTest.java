@@ -105,7 +105,6 @@ class ExecutionOutcomeQueryTest extends ExecutionFixture {
 
     @Test
     void aFailedOutcomeQueryStartsARetryOnAnotherNodeWhileAttemptsRemain() {
-        addFourthNode();
         Execution execution = broken("retried");
         execution.onOutcome(asked(execution.next()).node(), NOT_SENT);
 

@@ -75,7 +75,6 @@ class ExecutionRetryTest extends ExecutionFixture {
 
     @Test
     void withRetryEveryAttemptGoesToANodeNotTriedBefore() {
-        addFourthNode();
         Execution execution = execution("retried");
 
         assertThat(allEndWith(execution, DIED)).containsExactly("n1", "n2", "n3");
@@ -222,7 +221,6 @@ class ExecutionRetryTest extends ExecutionFixture {
 
     @Test
     void theLossOfANodeNeedsNoBudgetButATimeoutDoes() {
-        addFourthNode();
         budget = new RetryBudget(0, 0, () -> nanos);
         long start = nanos;
 

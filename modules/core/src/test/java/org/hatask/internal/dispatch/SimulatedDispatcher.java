@@ -49,6 +49,7 @@ public final class SimulatedDispatcher {
                 () -> null,
                 any -> false,
                 node -> false,
+                node -> false,
                 clock::now,
                 new RetryBudget(0.2, RetryBudget.MIN_PER_SECOND, clock::now),
                 new KeyQueues(1),

@@ -396,6 +396,7 @@ final class SimulatedFleet extends SimulatedClock {
                     () -> null,
                     any -> false,
                     node -> false,
+                    node -> false,
                     () -> now,
                     budget,
                     new KeyQueues(1),
