@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.baomidou.mybatisplus.core.metadata.IPage;
 import com.baomidou.mybatisplus.core.metadata.OrderItem;
+import com.baomidou.mybatisplus.extension.activerecord.AbstractModel;
 import com.github.pagehelper.Page;
 import com.github.pagehelper.PageHelper;
 import com.github.pagehelper.PageInfo;
@@ -68,6 +69,14 @@ class MyBatisTasksTest {
         }
     }
 
+    /** {@code Model} adds no state to this base class, and is in another jar. */
+    static class Loan extends AbstractModel<Loan> {
+
+        Class<?> table() {
+            return entityClass;
+        }
+    }
+
     interface BookMapper {
 
         @Select("select id from book")
@@ -116,6 +125,11 @@ class MyBatisTasksTest {
         @HaTask
         public int draft(Book book) {
             return query(mapper -> mapper.draft(book));
+        }
+
+        @HaTask
+        public Loan renew(Loan loan) {
+            return loan;
         }
 
         @HaTask
@@ -217,6 +231,12 @@ class MyBatisTasksTest {
         assertThat(page.getRecords()).extracting(book -> book.id).containsExactly(1, 2);
         assertThat(page.getPages()).isEqualTo(3);
         assertThat(page.orders()).extracting(OrderItem::getColumn).containsExactly("id");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"caller", "executor"})
+    void anActiveRecordOfMyBatisPlusKeepsTheClassThatSelectsItsTable(String node) {
+        assertThat(books(node).renew(new Loan()).table()).isEqualTo(Loan.class);
     }
 
     @Test

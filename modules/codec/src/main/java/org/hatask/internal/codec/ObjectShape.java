@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.hatask.internal.codec.format.DeclaredType;
 import org.hatask.internal.codec.format.JdkClasses;
 import org.hatask.internal.codec.format.SerializationConstructor;
@@ -43,6 +44,11 @@ final class ObjectShape extends Shape {
             AbstractQueue.class,
             AbstractMap.class);
 
+    /** The base class of MyBatis-Plus's active records, under its new and its old name. Its constructor sets a transient field. */
+    private static final Set<String> ACTIVE_RECORDS = Set.of(
+            "com.baomidou.mybatisplus.extension.activerecord.AbstractModel",
+            "com.baomidou.mybatisplus.extension.activerecord.Model");
+
     private final List<StateField> fields;
     private final SerializationConstructor constructor;
     /** Serializes the content if the class extends a JDK collection or map; otherwise null. */
@@ -58,7 +64,11 @@ final class ObjectShape extends Shape {
         this.eventSource = isEvent ? new EventSource(type.raw(), shapes) : null;
         this.inheritedContainer =
                 isEvent || STATELESS_SUPERCLASSES.contains(ancestor.raw()) ? null : containerShapeOf(ancestor, shapes);
-        this.constructor = new SerializationConstructor(type.raw(), isEvent ? Object.class : ancestor.raw(), List.of());
+        Class<?> constructed = Stream.<Class<?>>iterate(type.raw(), Objects::nonNull, Class::getSuperclass)
+                .filter(each -> ACTIVE_RECORDS.contains(each.getName()))
+                .findFirst()
+                .orElse(isEvent ? Object.class : ancestor.raw());
+        this.constructor = new SerializationConstructor(type.raw(), constructed, List.of());
     }
 
     private static DeclaredType nearestJdkSuperclass(DeclaredType type) {

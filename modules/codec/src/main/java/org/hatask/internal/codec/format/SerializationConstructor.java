@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates objects in the same way as Java deserialization: only a constructor of a JDK superclass runs.
+ * Creates objects in the same way as Java deserialization: only a constructor of one chosen superclass runs.
  *
  * <p>{@code sun.reflect.ReflectionFactory} exists for serialization libraries. This class calls the factory by
  * reflection, because a direct reference causes a compiler warning.
