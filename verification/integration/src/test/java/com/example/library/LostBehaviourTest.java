@@ -223,7 +223,8 @@ class LostBehaviourTest {
             }
         }
         assertThat(output)
-                .contains("Task desk.show is called while its caller holds a connection of the connection pool books.");
+                .contains("Task desk.show is called while its caller holds a connection of the connection pool books.")
+                .contains("silently undoes the task's changes");
     }
 
     private static HikariDataSource pool() {

@@ -78,7 +78,8 @@ public final class TransactionWarning implements CallerCheck {
                     "Task {} is called while its caller holds a connection of the connection pool {}. If the task needs a"
                             + " connection too, waiting callers can exhaust the pool, and their tasks then fail with the pool's"
                             + " timeout. Call the task outside of transactions, also read-only ones. With JPA, set"
-                            + " spring.jpa.open-in-view=false",
+                            + " spring.jpa.open-in-view=false. Otherwise the request also keeps its entities, and saving one of them"
+                            + " after the call silently undoes the task's changes to that entity",
                     task,
                     name == null ? pool.getClass().getName() : ReflectionUtils.invokeMethod(name, pool));
         }
