@@ -8,7 +8,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a bean that runs only on the master. Put it on the bean's class or on its {@code @Bean} method.
+ * Marks a bean that runs only on the master. Put it on the bean's class or on its {@code @Bean} method. On any other method, the
+ * annotation fails the startup; use {@code @HaTask(role = Role.MASTER)} there.
  *
  * <pre>
  * &#64;Component
@@ -21,7 +22,7 @@ import java.lang.annotation.Target;
  * master. A bean that fails to start, or stops by itself, is restarted; after three failures in a row another node takes over.
  * {@link TaskContext#current()} gives the epoch.
  * {@link HaTask} methods run where their own role and group say. In a {@code Lifecycle} bean, they must have the role {@link Role#MASTER}
- * and the bean's group.
+ * and the bean's group. A {@code SmartLifecycle} whose {@code isAutoStartup()} is false is not started, and causes a warning.
  *
  * <p>The bean exists on every node, except with {@code ha.standby=cold}. There, a promotion creates the bean and a demotion destroys it,
  * and a call on a backup node throws {@link StandbyException}. Otherwise the constructor and init methods such as
@@ -35,8 +36,8 @@ import java.lang.annotation.Target;
  * <p>Other threads and reactive pipelines do not inherit the bean's context. Pass it on with {@link TaskContext#wrap(Runnable)}, for
  * example in {@code start()}. The fence rejects the wrapped work after the bean has stopped.
  *
- * <p>Configuration classes, infrastructure such as aspects and filters, runners, and beans that are not singletons cannot be marked. The
- * application then fails at startup, and the message names the alternative.
+ * <p>Configuration classes, infrastructure such as aspects and filters, runners, beans that are not singletons, and beans with the
+ * message listeners of other libraries cannot be marked. The application then fails at startup, and the message names the alternative.
  */
 @Documented
 @Inherited

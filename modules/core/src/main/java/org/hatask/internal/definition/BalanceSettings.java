@@ -1,10 +1,12 @@
 package org.hatask.internal.definition;
 
+import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
 import java.time.temporal.TemporalAccessor;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.UUID;
 import org.hatask.Balance;
@@ -68,6 +70,12 @@ public record BalanceSettings(Balance strategy, int keyParameter) {
     static int keyParameter(String where, Method method) {
         int found = NO_KEY;
         for (var parameter : new AnnotatedMethod(method).getMethodParameters()) {
+            Class<?> type = parameter.getParameterType();
+            if (type.isRecord() && Arrays.stream(type.getDeclaredConstructors()).anyMatch(BalanceSettings::hasKey)) {
+                throw new InvalidTaskException(
+                        where + " takes the record " + type.getName() + ", in which @TaskKey has no effect.",
+                        "Pass the key as a separate parameter of the task, and move @TaskKey to that parameter.");
+            }
             if (!parameter.hasParameterAnnotation(TaskKey.class)) {
                 continue;
             }
@@ -77,16 +85,22 @@ public record BalanceSettings(Balance strategy, int keyParameter) {
                         "Annotate only one parameter. For a composite key, join the parts and pass them as one parameter.");
             }
             found = parameter.getParameterIndex();
-            if (!isKeyType(parameter.getParameterType())) {
+            if (!isKeyType(type)) {
                 throw new InvalidTaskException(
                         where + " has @TaskKey on a parameter of type "
-                                + parameter.getParameterType().getName()
+                                + type.getName()
                                 + ", whose string form may differ between nodes.",
                         "Annotate a parameter that is a string, number, enum, UUID, URI, date or time."
                                 + " For example, pass the object's id as a separate parameter.");
             }
         }
         return found;
+    }
+
+    static boolean hasKey(Executable executable) {
+        return Arrays.stream(executable.getParameterAnnotations())
+                .flatMap(Arrays::stream)
+                .anyMatch(TaskKey.class::isInstance);
     }
 
     private static boolean isKeyType(Class<?> declared) {

@@ -82,12 +82,38 @@ public final class TaskDefinitionFactory {
      * Returns false if a signature has a class of a missing library. Spring accepts such an object from a
      * {@code FactoryBean} or as a registered singleton, but can neither inject into the object nor proxy it.
      */
-    private static boolean canListMethods(Class<?> beanClass) {
+    public static boolean canListMethods(Class<?> beanClass) {
         try {
             ReflectionUtils.doWithMethods(beanClass, method -> {});
             return true;
         } catch (IllegalStateException e) {
             return false;
+        }
+    }
+
+    /**
+     * Refuses an {@code @HaTask} on the class that applies to no method, and a {@code @TaskKey} in a method of the class that is no task.
+     *
+     * @param hasTasks the result of {@link #hasTasks}
+     */
+    public static void refuseIgnoredAnnotations(String beanName, Class<?> anyClass, boolean hasTasks) {
+        Class<?> beanClass = ClassUtils.getUserClass(anyClass);
+        if (!hasTasks && AnnotatedElementUtils.hasAnnotation(beanClass, HaTask.class)) {
+            throw new InvalidTaskException(
+                    "Bean '" + beanName
+                            + "' has @HaTask on its type, but the annotation applies to none of its methods.",
+                    "Make the methods public. Give an inherited method, or one that Spring calls, its own @HaTask.");
+        }
+        for (Method method : canListMethods(beanClass) ? beanClass.getDeclaredMethods() : new Method[0]) {
+            // Compares names, because compilers copy the annotation to the methods that they generate for a task.
+            if (!method.isSynthetic()
+                    && BalanceSettings.hasKey(method)
+                    && taskMethods(beanClass).stream()
+                            .noneMatch(task -> task.getName().equals(method.getName()))) {
+                throw new InvalidTaskException(
+                        "The method " + method.getName() + " of bean '" + beanName + "' has @TaskKey, but is no task.",
+                        "Add @HaTask to the method, or remove @TaskKey.");
+            }
         }
     }
 

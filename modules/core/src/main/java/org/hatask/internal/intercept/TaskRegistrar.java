@@ -14,6 +14,7 @@ import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.definition.InvalidTaskException;
 import org.hatask.internal.definition.LimitSettings;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskDefinitionFactory;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.definition.TaskWarnings;
 import org.hatask.internal.proxy.TaskProxies;
@@ -100,6 +101,9 @@ public final class TaskRegistrar {
             Class<?> type = ScopedProxyUtils.isScopedTarget(beanName) ? null : typeOf(beanName);
             if (type != null && beans.findAnnotationOnBean(definitionName(beanName), MasterOnly.class, false) == null) {
                 onEveryNode.add(type);
+            }
+            if (type != null) {
+                TaskDefinitionFactory.refuseIgnoredAnnotations(beanName, type, processor.hasTasks(type));
             }
             if (type == null || !processor.hasTasks(type)) {
                 continue;

@@ -192,6 +192,16 @@ final class Component {
             parts.forEach(Lifecycle::start);
             host.processor().schedules().start(definition.name(), instance);
         });
+        if (instance instanceof Lifecycle && started == null) {
+            log.warn(
+                    "The @MasterOnly bean '{}' is not started in epoch {}, because its isAutoStartup() is false. Only its"
+                            + " schedules and listeners run, if it has any. Let isAutoStartup() return true. For a bean of a"
+                            + " library, such as an IntegrationFlow, move @MasterOnly to a SmartLifecycle that starts and"
+                            + " stops that bean",
+                    definition.name(),
+                    status.epoch());
+            return;
+        }
         log.info(
                 "Started the @MasterOnly bean '{}' as master of {} in epoch {}",
                 definition.name(),

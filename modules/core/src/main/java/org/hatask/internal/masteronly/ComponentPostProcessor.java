@@ -118,6 +118,10 @@ public final class ComponentPostProcessor extends ProxyingPostProcessor implemen
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
+        if (scanned != null) {
+            // The scanner has seen only the declared type of this bean.
+            new MasterOnlyValidator(beans).checkMethods(publicName(name), bean.getClass());
+        }
         recordIfMarked(bean, name);
         return bean;
     }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.Lifecycle;
 
@@ -42,6 +43,9 @@ public record ComponentScanner(
     List<ComponentDefinition> scan() {
         List<ComponentDefinition> found = new ArrayList<>();
         for (String name : candidates(beans)) {
+            // For any other bean, typeOf could create a lazy FactoryBean.
+            Class<?> known = AopUtils.isAopProxy(beans.getSingleton(name)) ? typeOf(name) : beans.getType(name, false);
+            new MasterOnlyValidator(beans).checkMethods(ComponentPostProcessor.publicName(name), known);
             MasterOnly annotation = processor.annotation(name);
             if (annotation != null) {
                 Class<?> type = typeOf(name);
@@ -52,7 +56,7 @@ public record ComponentScanner(
                 }
                 // The property decides, because a standalone node of such an application has no cold standby.
                 if (type != null && !resolve("${ha.standby:}").strip().equalsIgnoreCase("cold")) {
-                    MasterOnlyValidator.warnIfOnlyInitialized(name, type, beans.getMergedBeanDefinition(name));
+                    MasterOnlyValidator.warnIfNothingToStart(name, type, beans.getMergedBeanDefinition(name));
                 }
                 processor.requireGuard(name);
                 found.add(define(

@@ -1,13 +1,17 @@
 package org.hatask.internal.masteronly;
 
+import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.hatask.MasterOnly;
 import org.hatask.internal.codec.Supertypes;
+import org.hatask.internal.definition.TaskDefinitionFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,21 +24,26 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.CommandLineRunner;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.Lifecycle;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.event.GenericApplicationListener;
 import org.springframework.context.event.SmartApplicationListener;
+import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.ReflectionUtils.MethodFilter;
 import org.springframework.util.StringUtils;
 
 /**
@@ -84,16 +93,26 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
             "org.springframework.boot.context.properties.ConfigurationProperties",
             "holds configuration properties, which every node needs");
 
-    private static final String PULSAR_LISTENER = "org.springframework.pulsar.annotation.PulsarListener";
+    /** The listener annotations of messaging libraries are annotated with this annotation, except that of RocketMQ. */
+    private static final String MESSAGE_MAPPING = "org.springframework.messaging.handler.annotation.MessageMapping";
+
+    private static final String ROCKETMQ_LISTENER = "org.apache.rocketmq.spring.annotation.RocketMQMessageListener";
+
+    /** The packages of the listener annotations that {@link MessageListeners} supports. */
+    private static final Set<String> SUPPORTED_LISTENERS = Set.of(
+            "org.springframework.kafka.annotation",
+            "org.springframework.jms.annotation",
+            "org.springframework.amqp.rabbit.annotation");
+
+    private static final String CONSUMER_REMEDY =
+            "Remove @MasterOnly from this bean, and switch off the automatic start of its"
+                    + " consumer. Then start and stop the consumer in a SmartLifecycle that has @MasterOnly.";
 
     private static final List<String> INIT_ANNOTATIONS =
             List.of("jakarta.annotation.PostConstruct", "javax.annotation.PostConstruct");
 
-    /** The listener and handler annotations of Kafka, JMS and RabbitMQ are all annotated with {@code MessageMapping}. */
-    private static final List<String> WORK_ANNOTATIONS = List.of(
-            Scheduled.class.getName(),
-            EventListener.class.getName(),
-            "org.springframework.messaging.handler.annotation.MessageMapping");
+    private static final List<String> WORK_ANNOTATIONS =
+            List.of(Scheduled.class.getName(), EventListener.class.getName());
 
     /**
      * Validates a marked bean.
@@ -136,33 +155,86 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
             }
         });
         checkDeclaresNoBeans(name, type);
-        checkNoPulsarListeners(name, type);
+        checkMessageListeners(name, type);
         checkEventListeners(name, type);
     }
 
-    /** Warns about a bean that can start its work only in an init method. Such a method may also be harmless. */
-    static void warnIfOnlyInitialized(String name, Class<?> type, BeanDefinition definition) {
-        boolean hasInitMethod = StringUtils.hasText(definition.getInitMethodName())
+    /**
+     * Refuses the annotation on a method that declares no bean. Is called for every bean.
+     *
+     * @throws InvalidMasterOnlyException if the type has such a method
+     */
+    void checkMethods(String name, @Nullable Class<?> type) {
+        if (type == null || !TaskDefinitionFactory.canListMethods(type)) {
+            return;
+        }
+        for (Method method : MethodIntrospector.selectMethods(
+                type, (MethodFilter) each -> AnnotatedElementUtils.hasAnnotation(each, MasterOnly.class))) {
+            if (!AnnotatedElementUtils.hasAnnotation(method, Bean.class) && !isFactoryMethod(method)) {
+                throw new InvalidMasterOnlyException(
+                        "The method " + method.getName() + " of bean '" + name + "' has @MasterOnly but declares no"
+                                + " bean, so the method would run on every node.",
+                        "Move @MasterOnly to the class, so that all its schedules and listeners run only on the master."
+                                + " For one method, use @HaTask(role = Role.MASTER) instead.");
+            }
+        }
+    }
+
+    /** XML declares a bean without {@code @Bean}. */
+    private boolean isFactoryMethod(Method method) {
+        return Stream.of(beans.getBeanDefinitionNames())
+                .anyMatch(name -> method.equals(
+                        ((RootBeanDefinition) beans.getMergedBeanDefinition(name)).getResolvedFactoryMethod()));
+    }
+
+    /** Warns about a bean in which the master has nothing to start. Its tasks may be marked for a cold standby. */
+    static void warnIfNothingToStart(String name, Class<?> type, BeanDefinition definition) {
+        if (Lifecycle.class.isAssignableFrom(type)
+                || ApplicationListener.class.isAssignableFrom(type)
+                || hasAnnotation(type, WORK_ANNOTATIONS)
+                || listenerAnnotations(type).findAny().isPresent()) {
+            return;
+        }
+        if (StringUtils.hasText(definition.getInitMethodName())
                 || InitializingBean.class.isAssignableFrom(type)
                 || SmartInitializingSingleton.class.isAssignableFrom(type)
-                || hasAnnotation(type, INIT_ANNOTATIONS);
-        if (hasInitMethod
-                && !Lifecycle.class.isAssignableFrom(type)
-                && !ApplicationListener.class.isAssignableFrom(type)
-                && !hasAnnotation(type, WORK_ANNOTATIONS)) {
+                || hasAnnotation(type, INIT_ANNOTATIONS)) {
             log.warn(
                     "The @MasterOnly bean '{}' has an init method, such as @PostConstruct, but no lifecycle, schedule"
                             + " or listener. The init method and the work that it starts run on every node. {}",
                     name,
                     LIFECYCLE_REMEDY);
+        } else if (!TaskDefinitionFactory.hasTasks(type)) {
+            log.warn(
+                    "The @MasterOnly bean '{}' has no lifecycle, schedule or supported listener, so the annotation has no"
+                            + " effect. A library that calls the bean, such as Spring Cloud Stream, does so on every node. {}"
+                            + " For a method that your own code calls, use @HaTask(role = Role.MASTER).",
+                    name,
+                    CONSUMER_REMEDY);
         }
     }
 
-    /** Returns whether the class or one of its methods has one of the annotations. */
-    private static boolean hasAnnotation(Class<?> type, List<String> annotations) {
+    /** Returns the annotations of the class and of its methods. */
+    private static Stream<MergedAnnotation<Annotation>> annotations(Class<?> type) {
         return Stream.concat(Stream.of(type), Stream.of(ReflectionUtils.getAllDeclaredMethods(type)))
-                .map(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY))
-                .anyMatch(found -> annotations.stream().anyMatch(found::isPresent));
+                .flatMap(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).stream());
+    }
+
+    private static boolean hasAnnotation(Class<?> type, List<String> names) {
+        return annotations(type)
+                .anyMatch(found -> names.contains(found.getType().getName()));
+    }
+
+    /** Returns the annotations of message listeners. A plain {@code @MessageMapping} serves a client, like a web request. */
+    private static Stream<Class<?>> listenerAnnotations(Class<?> type) {
+        return annotations(type)
+                .map(found -> switch (found.getType().getName()) {
+                    case MESSAGE_MAPPING -> found.getMetaSource();
+                    case ROCKETMQ_LISTENER -> found;
+                    default -> null;
+                })
+                .filter(Objects::nonNull)
+                .map(MergedAnnotation::getType);
     }
 
     private static void checkEventListeners(String name, Class<?> type) {
@@ -218,17 +290,13 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
         }
     }
 
-    /** {@link MessageListeners} supports the other messaging libraries. */
-    private static void checkNoPulsarListeners(String name, Class<?> type) {
-        ReflectionUtils.doWithMethods(type, method -> {
-            if (MergedAnnotations.from(method).isPresent(PULSAR_LISTENER)) {
-                throw invalid(
-                        name,
-                        type,
-                        "has the @PulsarListener " + method.getName() + ", which would receive messages on every node",
-                        "Declare the listener container as a bean, and mark that bean with @MasterOnly.");
+    private static void checkMessageListeners(String name, Class<?> type) {
+        for (Class<?> listener : listenerAnnotations(type).toList()) {
+            if (!SUPPORTED_LISTENERS.contains(listener.getPackageName())) {
+                String why = "has a listener with @" + listener.getSimpleName() + ", which would consume on every node";
+                throw invalid(name, type, why, CONSUMER_REMEDY);
             }
-        });
+        }
     }
 
     /** Returns the exception for an invalid declaration. */

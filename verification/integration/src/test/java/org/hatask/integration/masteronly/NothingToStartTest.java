@@ -1,9 +1,12 @@
 package org.hatask.integration.masteronly;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import jakarta.annotation.PostConstruct;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.hatask.HaTask;
 import org.hatask.MasterOnly;
 import org.hatask.Role;
@@ -15,14 +18,16 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
+import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/** Tests the warning about a {@link MasterOnly} bean that can start its work only in an init method. */
+/** Tests the warnings about a {@link MasterOnly} bean that the master cannot start. */
 @ExtendWith(OutputCaptureExtension.class)
-class InitMethodWarningTest {
+class NothingToStartTest {
 
     private final ApplicationContextRunner node = new ApplicationContextRunner()
             .withUserConfiguration(Application.class)
@@ -104,12 +109,100 @@ class InitMethodWarningTest {
                 .containsExactlyInAnyOrder("poller", "declared", "initializing", "afterSingletons", "lazy", "withTask");
     }
 
+    @MasterOnly
+    static class OnlyTasks {
+        @HaTask
+        public void book() {}
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class Functions {
+
+        @Bean
+        @MasterOnly
+        Consumer<String> orders() {
+            return order -> {};
+        }
+    }
+
+    @Test
+    void aBeanThatOnlyALibraryCallsCausesAWarningUnlessItHasTasks(CapturedOutput output) {
+        node.withUserConfiguration(Functions.class)
+                .withBean(OnlyTasks.class)
+                .withBean(WithSchedules.class)
+                .run(context -> assertThat(context).hasNotFailed());
+
+        assertThat(output.getAll().lines().filter(line -> line.contains("the annotation has no effect")))
+                .singleElement()
+                .asString()
+                .contains("WARN", "'orders'", "SmartLifecycle");
+    }
+
+    @MasterOnly
+    static class Manual implements SmartLifecycle {
+
+        final List<String> calls = new CopyOnWriteArrayList<>();
+
+        @Override
+        public boolean isAutoStartup() {
+            return false;
+        }
+
+        @Override
+        public void start() {
+            calls.add("start");
+        }
+
+        @Override
+        public void stop() {}
+
+        @Override
+        public boolean isRunning() {
+            return false;
+        }
+
+        @Scheduled(fixedDelay = 3_600_000)
+        public void poll() {
+            calls.add("poll");
+        }
+
+        @EventListener
+        public void on(String event) {
+            calls.add(event);
+        }
+
+        List<String> calls() {
+            return calls;
+        }
+    }
+
+    @EnableScheduling
+    static class Scheduling {}
+
+    @Test
+    void aBeanWithoutAutoStartupRunsOnlyItsSchedulesAndListenersAndTheLogSaysSo(CapturedOutput output) {
+        node.withUserConfiguration(Scheduling.class)
+                .withBean("manual", Manual.class)
+                .run(context -> {
+                    List<String> calls = context.getBean(Manual.class).calls();
+                    await().until(() -> !calls.isEmpty());
+                    context.publishEvent("event");
+
+                    assertThat(calls).containsExactly("poll", "event");
+                });
+
+        assertThat(output)
+                .containsPattern("WARN.*'manual' is not started.*isAutoStartup")
+                .doesNotContain("Started the @MasterOnly bean 'manual'");
+    }
+
     @Test
     void anApplicationWithAColdStandbyGetsNoWarningEvenOnAStandaloneNode(CapturedOutput output) {
         node.withPropertyValues("ha.topology=primary-backup", "ha.standby=COLD")
+                .withUserConfiguration(Functions.class)
                 .run(context -> assertThat(context).hasNotFailed());
 
-        assertThat(warnings(output)).isEmpty();
+        assertThat(output).doesNotContain("has an init method", "the annotation has no effect");
     }
 
     private static List<String> warnings(CapturedOutput output) {
