@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.hatask.Delivery;
@@ -38,6 +39,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import reactor.core.publisher.Mono;
@@ -157,6 +159,16 @@ class AbandonedCallsTest {
         }
 
         @HaTask
+        public CompletableFuture<String> shares() {
+            Executor executor = new SimpleAsyncTaskExecutor();
+            CALLS.computeIfAbsent(
+                    "shared",
+                    key -> CompletableFuture.supplyAsync(() -> desk.anywhere(key), executor)
+                            .thenCompose(call -> call));
+            return CompletableFuture.completedFuture(call("own").join());
+        }
+
+        @HaTask
         public void returns() {
             call("left behind");
         }
@@ -265,6 +277,18 @@ class AbandonedCallsTest {
         gate.countDown();
         assertThat(CALLS.get("in a finished step")).succeedsWithin(PATIENCE);
         assertThat(CALLS.get("after the stop")).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void aStopSparesACallThatAnotherThreadHasStarted() {
+        CompletableFuture<String> task = cluster.master().bean(Parent.class).shares();
+        await().until(() -> STARTED.contains("shared") && CALLS.containsKey("own"));
+
+        task.cancel(true);
+
+        await().until(() -> CALLS.get("own").isCancelled());
+        gate.countDown();
+        assertThat(CALLS.get("shared")).succeedsWithin(PATIENCE);
     }
 
     @Test
