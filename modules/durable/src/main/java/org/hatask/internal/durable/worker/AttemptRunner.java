@@ -344,20 +344,21 @@ public final class AttemptRunner {
         UnaryOperator<TaskRecord> change = record -> claimed.hasLostCheckpoint()
                 ? Transitions.markInterrupted(record, store.now(), "The task store has lost a checkpoint.")
                 : transition.apply(record);
+        Runnable logFailure =
+                () -> FailureLog.logIfFailed(before, claimed.record(), thrown, claimed.logContext(), retryLog);
         CompletableFuture<WriteResult> written = changeWriter
-                .change(claimed, record -> change.apply(Transitions.withProgress(record, progress)))
+                .change(claimed, record -> change.apply(Transitions.withProgress(record, progress)), logFailure)
                 .exceptionallyCompose(rejection -> {
                     log.warn(
                             "The task store rejected the outcome of task {}; storing it without its values",
                             claimed,
                             rejection);
-                    return changeWriter.change(claimed, record -> rules.withoutValues(change.apply(record), rejection));
+                    return changeWriter.change(
+                            claimed, record -> rules.withoutValues(change.apply(record), rejection), logFailure);
                 });
         whenComplete(written, (result, error) -> {
             try {
-                if (result == WriteResult.WRITTEN) {
-                    FailureLog.logIfFailed(before, claimed.record(), thrown, claimed.logContext(), retryLog);
-                } else if (error != null && thrown != null) {
+                if (error != null && thrown != null) {
                     FailureLog.logUnstored(claimed, thrown);
                 }
                 remove(claimed, result, error);

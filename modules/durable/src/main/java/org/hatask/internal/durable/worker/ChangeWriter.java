@@ -91,6 +91,7 @@ final class ChangeWriter implements AutoCloseable {
         /** If not null, this entry is written instead of the record. */
         private final @Nullable Entry entry;
 
+        private final Runnable onWritten;
         private final CompletableFuture<WriteResult> result = new CompletableFuture<>();
 
         /** The record that was last sent to the store. */
@@ -98,7 +99,9 @@ final class ChangeWriter implements AutoCloseable {
 
         private long dueNanos = System.nanoTime();
 
-        PendingChange(ClaimedTask claimed, UnaryOperator<TaskRecord> transition, @Nullable Entry entry) {
+        PendingChange(
+                ClaimedTask claimed, UnaryOperator<TaskRecord> transition, @Nullable Entry entry, Runnable onWritten) {
+            this.onWritten = onWritten;
             this.claimed = claimed;
             this.transition = transition;
             this.entry = entry;
@@ -133,12 +136,22 @@ final class ChangeWriter implements AutoCloseable {
      * @return completes on the writer's thread; exceptionally if the transition throws or the store rejects the record
      */
     CompletableFuture<WriteResult> change(ClaimedTask claimed, UnaryOperator<TaskRecord> transition) {
-        return add(new PendingChange(claimed, transition, null));
+        return change(claimed, transition, () -> {});
+    }
+
+    /**
+     * Queues a change whose success is logged. A callback on the future could not do that: Datadog's agent runs it in the trace of the
+     * thread that has registered it, which may be the trace of an unrelated request.
+     *
+     * @param log runs on the writer's thread if the change is written, before the future completes
+     */
+    CompletableFuture<WriteResult> change(ClaimedTask claimed, UnaryOperator<TaskRecord> transition, Runnable log) {
+        return add(new PendingChange(claimed, transition, null, log));
     }
 
     /** Queues the progress or a checkpoint of the task, with the same result as {@link #change}. */
     CompletableFuture<WriteResult> save(ClaimedTask claimed, Entry entry) {
-        return add(new PendingChange(claimed, UnaryOperator.identity(), entry));
+        return add(new PendingChange(claimed, UnaryOperator.identity(), entry, () -> {}));
     }
 
     /** Returns null unless the last write has failed and will be repeated. Any thread may call this method. */
@@ -328,6 +341,13 @@ final class ChangeWriter implements AutoCloseable {
     }
 
     private void complete(PendingChange change, WriteResult result) {
+        try {
+            if (result == WriteResult.WRITTEN) {
+                change.onWritten.run();
+            }
+        } catch (RuntimeException | Error e) {
+            GuardedScheduler.logFailure(e);
+        }
         change.result.complete(result);
         pendingChanges.remove(change);
     }
