@@ -84,7 +84,10 @@ public sealed class TraceContext {
 
         /** {@code Context.root()} would not do: if Spring Boot has wrapped the storage of contexts, the agent then keeps its span. */
         static TraceContext withoutSpan() {
-            return new WithApi(Context.current().with(Span.getInvalid()));
+            // Micrometer's tracer would log the id of an invalid span, which consists of zeros.
+            return Span.current().getSpanContext().isValid()
+                    ? new WithApi(Context.current().with(Span.getInvalid()))
+                    : ofThread();
         }
 
         static TraceContext withUnsampledSpan() {

@@ -96,13 +96,15 @@ public final class RunningAttempts {
         boolean stoppedFirst = stack != null;
         if (stoppedFirst) {
             Attempt attempt = runningAttempt.details();
-            log.warn(
-                    "Task {} exceeded {}; interrupting it."
-                            + " If the task needs more time, raise {} in @HaTask or under ha.tasks{}",
-                    attempt,
-                    attempt.deadlineText(),
-                    attempt.inheritsDeadline() ? "the timeout of the calling task" : "its timeout",
-                    stack);
+            runningAttempt
+                    .logContext()
+                    .run(() -> log.warn(
+                            "Task {} exceeded {}; interrupting it."
+                                    + " If the task needs more time, raise {} in @HaTask or under ha.tasks{}",
+                            attempt,
+                            attempt.deadlineText(),
+                            attempt.inheritsDeadline() ? "the timeout of the calling task" : "its timeout",
+                            stack));
         }
     }
 

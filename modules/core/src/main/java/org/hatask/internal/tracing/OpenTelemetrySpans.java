@@ -7,6 +7,7 @@ import io.micrometer.observation.transport.SenderContext;
 import io.opentelemetry.api.GlobalOpenTelemetry;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanBuilder;
 import io.opentelemetry.api.trace.SpanContext;
 import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.StatusCode;
@@ -95,10 +96,11 @@ final class OpenTelemetrySpans implements ObservationHandler<Observation.Context
         } else if (observation instanceof SenderContext<?> sender) {
             kind = SpanKind.valueOf(sender.getKind().name());
         }
-        Context context = parent.with(tracer.spanBuilder(Objects.requireNonNull(observation.getContextualName()))
-                .setParent(parent)
-                .setSpanKind(kind)
-                .startSpan());
+        SpanBuilder span = tracer.spanBuilder(Objects.requireNonNull(observation.getContextualName()))
+                .setSpanKind(kind);
+        // For a parent without a span, Datadog's bridge would take the span that a virtual thread has inherited.
+        boolean hasParent = Span.fromContext(parent).getSpanContext().isValid();
+        Context context = parent.with((hasParent ? span.setParent(parent) : span.setNoParent()).startSpan());
         observation.put(Context.class, context);
         if (observation instanceof SenderContext<?> sender) {
             Map<String, String> headers = headers(sender.getCarrier());
