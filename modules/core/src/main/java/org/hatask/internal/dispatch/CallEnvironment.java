@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastStop when a member was last seen stopping gracefully, on the monotonic clock; null if never
  * @param expectsLabelledNode whether a node with labels may join soon; see {@link LabelledNodeWatch}
  * @param isLeaving whether a node has announced its shutdown over a link
- * @param isGone whether a node refuses connections, or has announced its shutdown
+ * @param hasCrashed whether the process of a node has ended without such an announcement
  * @param nanoTime the monotonic clock
  * @param budget limits the number of retries
  * @param keyQueues orders this node's calls of ordered tasks
@@ -46,7 +46,7 @@ record CallEnvironment(
         Supplier<@Nullable Long> lastStop,
         Predicate<ClusterView> expectsLabelledNode,
         Predicate<Node> isLeaving,
-        Predicate<Node> isGone,
+        Predicate<Node> hasCrashed,
         LongSupplier nanoTime,
         RetryBudget budget,
         KeyQueues keyQueues,

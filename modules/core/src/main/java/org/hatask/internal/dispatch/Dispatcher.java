@@ -158,7 +158,7 @@ public final class Dispatcher implements AutoCloseable {
                 () -> lastMemberStopNanos,
                 labelledNodes::expectsNode,
                 transport::isLeaving,
-                transport::isGone,
+                transport::hasCrashed,
                 System::nanoTime,
                 budget,
                 new KeyQueues(executor.queueCapacity()),

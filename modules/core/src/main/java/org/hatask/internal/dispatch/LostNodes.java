@@ -49,7 +49,7 @@ final class LostNodes {
 
     /** Adds the proof to the error of the last lost attempt, if its node has crashed. */
     void markIfCrashed(Node node, Throwable error) {
-        if (wasUp && environment.isGone().test(node) && !environment.isLeaving().test(node)) {
+        if (wasUp && environment.hasCrashed().test(node)) {
             mark(error, node.id());
         }
     }

@@ -208,6 +208,12 @@ public final class LinkTransport implements AutoCloseable {
         return peer != null && peer.isGone();
     }
 
+    /** Returns whether the process of the node has ended without announcing its shutdown. */
+    public boolean hasCrashed(Node target) {
+        PeerLinks peer = registry.peers().get(PeerId.of(target));
+        return peer != null && peer.hasCrashed();
+    }
+
     /** Returns whether the node has announced that it stops and accepts no more calls. */
     public boolean isLeaving(Node target) {
         PeerLinks peer = registry.peers().get(PeerId.of(target));

@@ -142,8 +142,8 @@ final class PeerLinks {
     }
 
     /**
-     * Returns whether a failed dial is repeated at once, while its calls keep waiting. A dying process may break one more connection
-     * before it stops listening, and only the refusal of the next dial shows these calls that the process has crashed.
+     * Records a failed dial, and returns whether it is repeated once, while its calls keep waiting. A dying process may break one more
+     * connection before it stops listening, and only the refusal of the next dial shows these calls that the process has crashed.
      */
     synchronized boolean tryRepeatDial(DialError error) {
         boolean repeats = dialledBefore && lastDialError == null && error.failure() == DialFailure.BROKEN;
@@ -226,6 +226,11 @@ final class PeerLinks {
     /** Returns whether the peer is stopping or has refused a connection. A timeout does not count, because the peer may recover. */
     synchronized boolean isGone() {
         return peerLeaving || (connectionRefused && firstOpen() == null);
+    }
+
+    /** Returns whether an address that was reached before now refuses connections, although the peer has announced no shutdown. */
+    synchronized boolean hasCrashed() {
+        return dialledBefore && !peerLeaving && isGone();
     }
 
     /** Returns whether no link is open although a link existed or a dial failed. */

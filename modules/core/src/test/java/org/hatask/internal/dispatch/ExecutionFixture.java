@@ -189,7 +189,7 @@ abstract class ExecutionFixture {
                 () -> lastStop,
                 any -> false,
                 node -> leaving.contains(node),
-                node -> leaving.contains(node) || refusing.contains(node),
+                node -> !leaving.contains(node) && refusing.contains(node),
                 () -> nanos,
                 budget,
                 keyQueues,

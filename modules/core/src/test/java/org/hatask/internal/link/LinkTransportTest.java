@@ -502,6 +502,9 @@ class LinkTransportTest {
 
         awaitAvoided(a, nobody);
         assertThat(a.transport.isGone(nobody)).isTrue();
+        assertThat(a.transport.hasCrashed(nobody))
+                .as("the address may be wrong")
+                .isFalse();
     }
 
     /** Makes another failing call, because the backoff may be over, and then expects the node to be avoided. */
@@ -542,7 +545,7 @@ class LinkTransportTest {
         dying.setSoTimeout(30_000);
 
         CompletableFuture<Boolean> gone = a.call(TestNode.node(target, dying.getLocalPort()), "x")
-                .thenApply(outcome -> a.transport.isGone(target));
+                .thenApply(outcome -> a.transport.hasCrashed(target));
         try (Socket accepted = dying.accept()) {
             accepted.setSoLinger(true, 0);
             dying.close();
