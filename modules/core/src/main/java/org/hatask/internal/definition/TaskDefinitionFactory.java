@@ -105,9 +105,14 @@ public final class TaskDefinitionFactory {
                     "Make the methods public. Give an inherited method, or one that Spring calls, its own @HaTask.");
         }
         for (Method method : canListMethods(beanClass) ? beanClass.getDeclaredMethods() : new Method[0]) {
+            // The real implementation of an interface can make the method a task, although its mock or its client is
+            // none.
             // Compares names, because compilers copy the annotation to the methods that they generate for a task.
             if (!method.isSynthetic()
                     && BalanceSettings.hasKey(method)
+                    && !ClassUtils.getInterfaceMethodIfPossible(method, beanClass)
+                            .getDeclaringClass()
+                            .isInterface()
                     && taskMethods(beanClass).stream()
                             .noneMatch(task -> task.getName().equals(method.getName()))) {
                 throw new InvalidTaskException(
@@ -202,7 +207,7 @@ public final class TaskDefinitionFactory {
     /** Returns the annotations on the class and on its interfaces, starting with the class. */
     private static Map<Class<?>, HaTask> annotatedTypes(Class<?> beanClass) {
         Map<Class<?>, HaTask> found = new LinkedHashMap<>();
-        Stream.concat(Stream.of(beanClass), Arrays.stream(ClassUtils.getAllInterfacesForClass(beanClass)))
+        Stream.concat(Stream.of(beanClass), withSuperinterfaces(ClassUtils.getAllInterfacesForClass(beanClass)))
                 .forEach(type -> {
                     HaTask annotation = AnnotatedElementUtils.getMergedAnnotation(type, HaTask.class);
                     if (annotation != null) {
@@ -210,6 +215,12 @@ public final class TaskDefinitionFactory {
                     }
                 });
         return found;
+    }
+
+    private static Stream<Class<?>> withSuperinterfaces(Class<?>[] interfaces) {
+        return Stream.concat(
+                Arrays.stream(interfaces),
+                Arrays.stream(interfaces).flatMap(type -> withSuperinterfaces(type.getInterfaces())));
     }
 
     /**

@@ -50,6 +50,9 @@ public final class ComponentPostProcessor extends ProxyingPostProcessor implemen
     private final Map<String, AtomicReference<@Nullable ComponentRun>> runs = new ConcurrentHashMap<>();
     private final DeferredSchedules schedules = new DeferredSchedules(created::containsKey);
 
+    /** Spares each instance of a prototype or of a request-scoped bean the check of its methods. */
+    private final Set<Class<?>> checkedTypes = ConcurrentHashMap.newKeySet();
+
     /** The public names of all components. Null until the {@link ComponentScanner} has found them. */
     private volatile @Nullable List<String> scanned;
 
@@ -118,9 +121,10 @@ public final class ComponentPostProcessor extends ProxyingPostProcessor implemen
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
-        if (scanned != null) {
+        if (scanned != null && !checkedTypes.contains(bean.getClass())) {
             // The scanner has seen only the declared type of this bean.
             new MasterOnlyValidator(beans).checkMethods(publicName(name), bean.getClass());
+            checkedTypes.add(bean.getClass());
         }
         recordIfMarked(bean, name);
         return bean;

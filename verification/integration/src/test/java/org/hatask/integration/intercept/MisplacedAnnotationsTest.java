@@ -2,11 +2,14 @@ package org.hatask.integration.intercept;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.mockito.Mockito.mock;
 
+import java.lang.reflect.Method;
 import org.hatask.HaTask;
 import org.hatask.MasterOnly;
 import org.hatask.TaskKey;
 import org.hatask.integration.EngineAlone;
+import org.hatask.internal.definition.TaskDefinitionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,6 +92,35 @@ class MisplacedAnnotationsTest {
     void theStartupFails(String type, String message) throws ClassNotFoundException {
         node.withUserConfiguration(Class.forName(getClass().getName() + "$" + type))
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining(message));
+    }
+
+    interface Pricing {
+        double price(@TaskKey String share);
+    }
+
+    @Test
+    void theMockOfAnInterfaceWithATaskKeyNeedsNoTask() {
+        node.withBean(Pricing.class, () -> mock(Pricing.class))
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @HaTask
+    interface Booking {
+        void book();
+    }
+
+    interface Accounting extends Booking {}
+
+    static class Accountant implements Accounting {
+        @Override
+        public void book() {}
+    }
+
+    @Test
+    void anAnnotationOnASuperinterfaceApplies() {
+        assertThat(TaskDefinitionFactory.taskMethods(Accountant.class))
+                .extracting(Method::getName)
+                .containsExactly("book");
     }
 
     static class Factory {
