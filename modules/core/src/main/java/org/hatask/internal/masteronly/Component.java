@@ -194,10 +194,10 @@ final class Component {
         });
         if (instance instanceof Lifecycle && started == null) {
             log.warn(
-                    "The @MasterOnly bean '{}' is not started in epoch {}, because its isAutoStartup() is false. Only its"
-                            + " schedules and listeners run, if it has any. Let isAutoStartup() return true. For a bean of a"
-                            + " library, such as an IntegrationFlow, move @MasterOnly to a SmartLifecycle that starts and"
-                            + " stops that bean",
+                    "The @MasterOnly bean '{}' is not started in epoch {}, because its isAutoStartup() is false. Its schedules"
+                            + " and listeners still run on the master, and the endpoints of an IntegrationFlow may run on every"
+                            + " node. Let isAutoStartup() return true. For a bean of a library, switch off the automatic start"
+                            + " of its endpoints, and move @MasterOnly to a SmartLifecycle that starts and stops them",
                     definition.name(),
                     status.epoch());
             return;
