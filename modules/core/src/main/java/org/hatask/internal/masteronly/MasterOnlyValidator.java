@@ -173,7 +173,7 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
             if (!AnnotatedElementUtils.hasAnnotation(method, Bean.class) && !isFactoryMethod(method)) {
                 throw new InvalidMasterOnlyException(
                         "The method " + method.getName() + " of bean '" + name + "' has @MasterOnly but declares no"
-                                + " bean, so the method would run on every node.",
+                                + " bean, so the annotation has no effect there.",
                         "Move @MasterOnly to the class, so that all its schedules and listeners run only on the master."
                                 + " For one method, use @HaTask(role = Role.MASTER) instead.");
             }
@@ -187,8 +187,15 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                         ((RootBeanDefinition) beans.getMergedBeanDefinition(name)).getResolvedFactoryMethod()));
     }
 
-    /** Warns about a bean in which the master has nothing to start. Its tasks may be marked for a cold standby. */
+    /** Warns about a bean whose work the master does not start. Its tasks may be marked for a cold standby. */
     static void warnIfNothingToStart(String name, Class<?> type, BeanDefinition definition) {
+        if (hasEndpoint(type, definition)) {
+            log.warn(
+                    "The @MasterOnly bean '{}' declares an endpoint of Spring Integration, which runs on every node. {}",
+                    name,
+                    CONSUMER_REMEDY);
+            return;
+        }
         if (Lifecycle.class.isAssignableFrom(type)
                 || ApplicationListener.class.isAssignableFrom(type)
                 || hasAnnotation(type, WORK_ANNOTATIONS)
@@ -212,6 +219,17 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                     name,
                     CONSUMER_REMEDY);
         }
+    }
+
+    /** Returns whether an annotation such as {@code @InboundChannelAdapter} declares an endpoint that starts by itself. */
+    private static boolean hasEndpoint(Class<?> type, BeanDefinition definition) {
+        Stream<MergedAnnotation<Annotation>> ofBeanMethod = Stream.ofNullable(
+                        ((RootBeanDefinition) definition).getResolvedFactoryMethod())
+                .flatMap(method -> MergedAnnotations.from(method).stream());
+        return Stream.concat(annotations(type), ofBeanMethod)
+                .filter(found -> found.getType().getPackageName().equals("org.springframework.integration.annotation"))
+                .flatMap(found -> found.getValue("autoStartup", String.class).stream())
+                .anyMatch(autoStartup -> !autoStartup.equalsIgnoreCase("false"));
     }
 
     /** Returns the annotations of the class and of its methods. */

@@ -35,6 +35,7 @@ import org.springframework.integration.annotation.InboundChannelAdapter;
 import org.springframework.integration.annotation.Poller;
 import org.springframework.integration.config.EnableIntegration;
 import org.springframework.integration.dsl.IntegrationFlow;
+import org.springframework.integration.endpoint.MethodInvokingMessageSource;
 import org.springframework.messaging.handler.annotation.MessageMapping;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -96,6 +97,9 @@ class OtherConsumersTest {
         public String read() {
             return "order";
         }
+
+        @Scheduled(cron = "@daily")
+        void report() {}
     }
 
     /** Returns a flow as Spring Integration's own election needs it. */
@@ -115,6 +119,16 @@ class OtherConsumersTest {
         IntegrationFlow flow() {
             return flowWithRole(() -> "order");
         }
+
+        @Bean
+        @MasterOnly
+        @InboundChannelAdapter(channel = "nullChannel", poller = @Poller(fixedDelay = "1000"))
+        MethodInvokingMessageSource source() {
+            MethodInvokingMessageSource lifecycle = new MethodInvokingMessageSource();
+            lifecycle.setObject(new Adapter());
+            lifecycle.setMethodName("read");
+            return lifecycle;
+        }
     }
 
     @Test
@@ -123,7 +137,11 @@ class OtherConsumersTest {
                 .withBean("adapter", Adapter.class)
                 .withUserConfiguration(Flows.class)
                 .run(context -> await().untilAsserted(() -> assertThat(output)
-                        .contains("'chat' has no lifecycle", "'adapter' has no lifecycle", "'flow' is not started")));
+                        .contains(
+                                "'chat' has no lifecycle",
+                                "'adapter' declares an endpoint",
+                                "'source' declares an endpoint",
+                                "'flow' is not started")));
     }
 
     static class Orders {
