@@ -277,6 +277,15 @@ class ArchitectureTest {
                             : call.getTargetOwner().isEquivalentTo(ScheduledThreadPoolExecutor.class)
                                     && call.getName().equals("<init>")));
 
+    /** A Java agent gives each job of such an executor the trace and the tenant of the thread that has submitted the job. */
+    @ArchTest
+    static final ArchRule noExecutorOfTheJdkRunsTasksCallbacksOrListeners = noClasses()
+            .that()
+            .haveNameMatching(".*\\.internal\\.execute\\..*|.*\\.(ApplicationEvents|RoleReadiness)(\\$.*)?")
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching("java\\.util\\.concurrent\\.(Executors|.*ExecutorService|.*PoolExecutor|ForkJoinPool)");
+
     @ArchTest
     static final ArchRule noClassSleeps = noClasses().should().callMethod(Thread.class, "sleep", long.class);
 
