@@ -15,6 +15,7 @@ public final class NodeBuilder {
     private @Nullable URI uri;
     private boolean masterEligible = true;
     private boolean acceptsTasks = true;
+    private NodeLinks links = NodeLinks.BOTH;
     private int weight = 1;
     private @Nullable String zone;
     private @Nullable String version;
@@ -45,6 +46,11 @@ public final class NodeBuilder {
 
     public NodeBuilder acceptsTasks(boolean value) {
         acceptsTasks = value;
+        return this;
+    }
+
+    public NodeBuilder links(NodeLinks value) {
+        links = value;
         return this;
     }
 
@@ -83,7 +89,7 @@ public final class NodeBuilder {
                 null,
                 Map.of(),
                 version,
-                NodeLinks.BOTH,
+                links,
                 null,
                 null,
                 Set.of(),

@@ -74,8 +74,8 @@ public final class NodeLifecycle
     /** The upper limit of the resignation delay while the cluster has no master. */
     private static final Duration MAX_RESIGNATION_DELAY = Duration.ofSeconds(3);
 
-    /** The time that other nodes need to read the {@code DRAINING} state from a store that they poll. */
-    private static final Duration ANNOUNCEMENT_TIME = Duration.ofSeconds(1);
+    /** The shortest time that other nodes get to read the {@code DRAINING} state from the store. */
+    private static final Duration MIN_ANNOUNCEMENT_TIME = Duration.ofSeconds(1);
 
     private static final Duration STANDALONE_PROMOTION_TIMEOUT = Duration.ofSeconds(10);
 
@@ -281,7 +281,9 @@ public final class NodeLifecycle
         await(inBackground(durable.get()::finish), timeUntil(deadline));
         if (linksFail || hasMemberWithoutLink(cluster.view())) {
             // A member without a link sees the shutdown only in the member record, and would otherwise report a crash.
-            await(new CompletableFuture<>(), timeUntil(startNanos + ANNOUNCEMENT_TIME.toNanos()));
+            Duration twoPolls = parts.store().pollInterval().multipliedBy(2);
+            Duration announcement = Collections.max(List.of(MIN_ANNOUNCEMENT_TIME, twoPolls));
+            await(new CompletableFuture<>(), timeUntil(startNanos + announcement.toNanos()));
         }
         await(inBackground(parts.membership()::leave), timeUntil(deadline).plus(MIN_LEAVE_TIMEOUT));
         running = false;

@@ -38,6 +38,8 @@ class AlertsTest {
     static final String FAILED = "WARNING: Task mail has 1 failed";
     static final String RESOLVED = "RESOLVED: Task mail";
 
+    private final long start = System.nanoTime();
+
     static class Jobs {
 
         @HaTask(name = "mail", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 1))
@@ -51,6 +53,11 @@ class AlertsTest {
         }
     }
 
+    private void speedUpAlerts(HaTestNode node) {
+        LongSupplier fastClock = () -> start + 10 * (System.nanoTime() - start);
+        ReflectionTestUtils.setField(node.bean(AlertSender.class), "nanoTime", fastClock);
+    }
+
     static void dismissFailure(HaTestNode node) {
         TaskOperator.at(node)
                 .dismiss(node.bean(HaTasks.class)
@@ -61,12 +68,9 @@ class AlertsTest {
 
     @Test
     void threeNodesSendOneMessageAboutAFailedTaskAndOneAboutItsEnd(HaTestCluster cluster) throws Exception {
-        long start = System.nanoTime();
-        LongSupplier fastClock = () -> start + 10 * (System.nanoTime() - start);
         try (Chat chat = new Chat()) {
             for (String id : List.of("n1", "n2", "n3")) {
-                ReflectionTestUtils.setField(
-                        cluster.add(id, chat.property()).bean(AlertSender.class), "nanoTime", fastClock);
+                speedUpAlerts(cluster.add(id, chat.property()));
             }
 
             cluster.node("n2").bean(Jobs.class).mail();
@@ -76,6 +80,23 @@ class AlertsTest {
 
             assertThat(chat.sendersOf("no mailbox. Fix the cause")).containsExactly("n1");
             assertThat(chat.sendersOf(RESOLVED)).containsExactly("n1");
+        }
+    }
+
+    @Test
+    void withoutLinksAKilledWorkerIsPostedAndAStoppedOneIsNot(HaTestCluster cluster) throws Exception {
+        try (Chat chat = new Chat()) {
+            HaTestNode master = cluster.add("n1", chat.property(), "ha.link.enabled=false");
+            speedUpAlerts(master);
+            // Both join first, because a later node would replace the departed one.
+            cluster.add("stopped", "ha.link.enabled=false");
+            cluster.add("killed", "ha.link.enabled=false");
+
+            cluster.stop("stopped");
+            cluster.kill("killed");
+
+            await().until(() -> chat.sendersOf("killed left the cluster unexpectedly"), List.of("n1")::equals);
+            assertThat(chat.sendersOf("stopped")).isEmpty();
         }
     }
 

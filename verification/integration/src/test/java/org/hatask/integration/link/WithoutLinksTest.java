@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.integration.link.LinklessApplication.status;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.hatask.HaCluster;
 import org.hatask.HaNode;
 import org.hatask.HaTasks;
@@ -20,6 +22,7 @@ import org.hatask.integration.TestNodes;
 import org.hatask.integration.link.LinklessApplication.Desk;
 import org.hatask.internal.actuator.endpoint.HaHealth;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterAll;
@@ -31,6 +34,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ReadinessState;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Tests two web applications that share a database and have {@code ha.link.enabled=false}. */
 @Timeout(120)
@@ -173,10 +177,20 @@ class WithoutLinksTest {
 
     @Test
     @Order(4)
-    void aGracefulStopOfTheMasterIsRecordedAsOrderly() {
+    void aGracefulStopIsRecordedAsOrderlyAlsoInALargeClusterThatPollsRarely() {
         nodes.makeMaster("n2");
+        new JdbcTemplate(nodes.bean("n1", DataSource.class)).update("""
+                INSERT INTO ha_coordination_session (id, cluster, node_id, server_id, expires_at)
+                SELECT x, cluster, 'other', server_id, DATEADD(HOUR, 1, expires_at)
+                FROM ha_coordination_session, SYSTEM_RANGE(1, 60) WHERE node_id = 'n1'""");
+        Duration poll = await().until(
+                        nodes.bean("n2", ClusterParts.class).store()::pollInterval, time -> time.toSeconds() >= 2);
+
+        long start = System.nanoTime();
         nodes.stop("n2");
 
+        // A shorter announcement is missed only by chance.
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(poll.multipliedBy(2));
         assertThat(desk("n1").master()).isEqualTo("n1");
         JsonNode departed = await().until(
                         () -> Operator.read(nodes.node("n1"), "members").path("departed"), list -> !list.isEmpty());

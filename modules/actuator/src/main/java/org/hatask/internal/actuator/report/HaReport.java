@@ -338,7 +338,7 @@ public record HaReport(
         IN_ORDER,
         /** The node left without announcement: the process was killed, disconnected or unresponsive for too long. */
         VANISHED,
-        /** This node had no link to the departed node and could not observe the reason. */
+        /** This node saw neither an announcement nor a sign of a failure. */
         UNKNOWN
     }
 

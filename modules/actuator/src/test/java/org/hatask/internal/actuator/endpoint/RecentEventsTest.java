@@ -25,12 +25,15 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.value.NodeValue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RecentEventsTest {
 
@@ -130,6 +133,30 @@ class RecentEventsTest {
         assertThat(events.departed())
                 .extracting(HaReport.DepartureInfo::how)
                 .containsExactly(HaReport.Departure.IN_ORDER);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "BOTH, NONE,     true,  UP,       VANISHED",
+        "NONE, BOTH,     true,  UP,       VANISHED",
+        "BOTH, OUTGOING, true,  UP,       VANISHED",
+        "NONE, NONE,     true,  DRAINING, IN_ORDER",
+        "NONE, NONE,     false, UP,       UNKNOWN",
+        "BOTH, BOTH,     true,  UP,       UNKNOWN"
+    })
+    void aNodeWithoutALinkHasVanishedIfItAcceptedTasksAndAnnouncedNoShutdown(
+            NodeLinks ownLinks, NodeLinks links, boolean acceptsTasks, NodeState state, HaReport.Departure expected) {
+        Node self = aNode("n1", "a").startedAt(NOON).links(ownLinks).build();
+        Node other = aNode("n2", "b")
+                .startedAt(NOON)
+                .links(links)
+                .acceptsTasks(acceptsTasks)
+                .build();
+        cluster.setSelf(self);
+        members(self, other.withState(state));
+        members(self);
+
+        assertThat(events.departed()).extracting(HaReport.DepartureInfo::how).containsExactly(expected);
     }
 
     @Test

@@ -48,7 +48,7 @@ public interface CoordinationStore {
         return Duration.ZERO;
     }
 
-    /** Returns the longest time between two polls for changes; zero if the store notifies its clients. Called on the loop. */
+    /** Returns the longest time between two polls for changes; zero if the store notifies its clients. Thread-safe. */
     default Duration pollInterval() {
         return Duration.ZERO;
     }

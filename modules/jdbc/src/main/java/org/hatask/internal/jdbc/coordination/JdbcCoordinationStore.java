@@ -101,6 +101,9 @@ public final class JdbcCoordinationStore extends AbstractCoordinationStore imple
     /** The connected session, or null while the store is not connected. */
     private volatile @Nullable JdbcSession session;
 
+    /** The ids of the sessions of all nodes, as last read. */
+    private volatile Set<Long> sessions = Set.of();
+
     // Only the loop accesses the following fields.
 
     /** The most recent session, even if it is not connected. */
@@ -108,9 +111,6 @@ public final class JdbcCoordinationStore extends AbstractCoordinationStore imple
 
     /** Completes when the most recently queued request has finished. */
     private CompletableFuture<?> lastRequest = completedFuture(null);
-
-    /** The ids of the sessions of all nodes, as last read. */
-    private Set<Long> sessions = Set.of();
 
     /** The time of the master's last heartbeat, as last read. */
     private Instant heartbeatAt = Instant.EPOCH;
