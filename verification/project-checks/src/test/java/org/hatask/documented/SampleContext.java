@@ -122,6 +122,8 @@ public abstract class SampleContext {
         String[] topics();
 
         String groupId();
+
+        String[] properties();
     }
 
     public interface JdbcTemplate {

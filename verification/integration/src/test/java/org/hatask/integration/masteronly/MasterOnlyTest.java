@@ -193,6 +193,11 @@ class MasterOnlyTest {
         public String where() {
             return node;
         }
+
+        @HaTask(role = Role.MASTER, timeout = "2m")
+        public void settle() {
+            record("settle " + node);
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -301,6 +306,30 @@ class MasterOnlyTest {
 
     private static CompletableFuture<?> promote(HaTestNode node) {
         return CompletableFuture.supplyAsync(() -> Operator.execute(node.context(), CommandKind.PROMOTE, node.id()));
+    }
+
+    @Test
+    @Extended
+    void aBeanWithAGroupMovesWhileAStoppingMasterFinishesItsTasks(HaTestCluster cluster) {
+        BLOCKING.add("settle n1");
+        // The weight keeps the group on n1 when n2 joins.
+        HaTestNode n1 =
+                cluster.add("n1", "news=true", "ha.node.weight=100", "spring.lifecycle.timeout-per-shutdown-phase=2m");
+        awaitLog("start news n1");
+        HaTestNode n2 = cluster.add("n2", "news=true");
+        CompletableFuture<Void> task = CompletableFuture.runAsync(n2.bean(Ledger.class)::settle);
+        awaitLog("settle n1");
+        assertThat(status(n1, "news").state()).isEqualTo(ComponentState.RUNNING);
+
+        CompletableFuture<Void> stop = cluster.beginStop("n1");
+        awaitLog("start news n2");
+        awaitLog("stop feed n1");
+        assertThat(task).isNotDone();
+        assertThat(LOG).doesNotContain("start feed n2");
+
+        release.countDown();
+        stop.join();
+        awaitLog("start feed n2");
     }
 
     @Test

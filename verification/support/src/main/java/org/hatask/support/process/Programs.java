@@ -14,8 +14,12 @@ import org.opentest4j.TestAbortedException;
 /** Finds and runs the programs that {@code .ci/install} installs. */
 public final class Programs {
 
-    private static final List<String> MORE_PLACES =
-            List.of("/usr/sbin", "/usr/local/mysql/bin", "/usr/local/kubernetes/bin", "/usr/local/docker-compose/bin");
+    private static final List<String> MORE_PLACES = List.of(
+            "/usr/sbin",
+            "/usr/local/mysql/bin",
+            "/usr/local/kubernetes/bin",
+            "/usr/local/kubectl/bin",
+            "/usr/local/docker-compose/bin");
 
     /** @param output standard output and standard error */
     public record Result(int status, String output) {}

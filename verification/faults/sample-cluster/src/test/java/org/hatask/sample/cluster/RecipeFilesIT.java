@@ -3,6 +3,7 @@ package org.hatask.sample.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
@@ -64,7 +65,7 @@ class RecipeFilesIT {
     }
 
     @Test
-    void kubernetesAcceptsEveryManifest() throws Exception {
+    void kubernetesAcceptsEveryManifestAndKeepsTheKey() throws Exception {
         Programs.assumeInstalled("curl");
         String store = "http://127.0.0.1:" + FreePorts.one();
         try (JavaProcess etcd = startEtcd(store);
@@ -73,7 +74,14 @@ class RecipeFilesIT {
                     "the default namespace exists",
                     Duration.ofMinutes(2),
                     () -> request("/api/v1/namespaces/default").contains("\"Active\""));
+            // Pod Security only warns about a Deployment, and refuses its pods later.
+            shell("kubectl label namespace default pod-security.kubernetes.io/warn=restricted");
             List<String> manifests = Recipes.manifests();
+            server.await(
+                    "Pod Security reports a container that may run as root",
+                    Duration.ofMinutes(1),
+                    () -> create(manifests.get(0).replace("runAsNonRoot: true", "runAsNonRoot: false"))
+                            .contains("would violate PodSecurity"));
 
             assertThat(manifests)
                     .hasSizeGreaterThan(2)
@@ -83,7 +91,39 @@ class RecipeFilesIT {
             assertThat(create(manifests.get(0).replace("livenessProbe", "lifeProbe")))
                     .as("a misspelled field. %s", etcd.logTail())
                     .contains("unknown field");
+
+            String commands = Recipes.block("bash", "kubectl create secret");
+            shell("DB_PASSWORD=old\n" + commands);
+            String key = secretOf("HA_SECURITY_KEY");
+            shell("DB_PASSWORD=new\n" + commands);
+
+            assertThat(Base64.getDecoder().decode(key)).hasSize(32);
+            assertThat(secretOf("HA_SECURITY_KEY")).isEqualTo(key);
+            assertThat(secretOf("SPRING_DATASOURCE_PASSWORD")).isEqualTo("new");
         }
+    }
+
+    /** Returns the value that a variable of the Deployment gets from its secret. */
+    private String secretOf(String variable) throws IOException {
+        JsonNode reference = Recipes.container("Deployment").path("env").findParents("valueFrom").stream()
+                .filter(entry -> entry.path("name").asText().equals(variable))
+                .findFirst()
+                .orElseThrow()
+                .at("/valueFrom/secretKeyRef");
+        return shell("kubectl get secret %s -o jsonpath={.data.%s} | base64 -d"
+                .formatted(
+                        reference.path("name").asText(), reference.path("key").asText()));
+    }
+
+    /** Runs commands whose {@code kubectl} uses the API server of this test. The last command must succeed. */
+    private String shell(String commands) {
+        String kubectl = "kubectl() { '%s' --kubeconfig=/dev/null --server=https://127.0.0.1:%d --token=%s"
+                        .formatted(Programs.assumeInstalled("kubectl"), apiPort, token)
+                + " --certificate-authority='%1$s/apiserver.crt' --cache-dir='%1$s/cache' \"$@\"; }\n"
+                        .formatted(directory);
+        Programs.Result result = Programs.run(List.of("bash", "-c", kubectl + commands));
+        assertThat(result.status()).as(result.output()).isZero();
+        return result.output();
     }
 
     private JavaProcess startEtcd(String url) {
