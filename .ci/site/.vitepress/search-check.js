@@ -17,6 +17,10 @@ const PAGE_BY_QUESTION = {
   'How do I delete old succeeded jobs from the database?': 'durable/manage',
   'How do I pass parameters to a job?': 'serialization',
   'How do I create a recurring job at runtime?': 'schedules',
+  'disable a job during maintenance': 'schedules',
+  'ignore the annotation in an integration test': 'guides/testing',
+  'do clocks need to be synchronized': 'design',
+  'scheduled methods only run in a single thread': 'schedules',
 };
 
 /** Throws an error unless each question finds its page among the first three hits of the built site. */
