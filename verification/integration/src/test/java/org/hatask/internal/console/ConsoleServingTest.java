@@ -192,6 +192,20 @@ class ConsoleServingTest extends DeskFixture {
         }
     }
 
+    /** Chromium resolves every name below {@code localhost}, so such a name stands for that of a load balancer. */
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n3"})
+    void withoutALoginTheConsoleSaysWhyACommandForAnotherHostNameIsRefused(String node) {
+        browser.open(page(node).replace("127.0.0.1", "balancer.localhost"));
+        show("nodes");
+
+        browser.click(button("Drain n2"));
+        browser.click("#confirm-yes");
+
+        browser.awaitText("#notice", "it has no login", "load balancer");
+        assertThat(isDrained("n2")).isFalse();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n3"})
     void anAddressWithATrailingSlashLeadsToTheSameView(String node) {

@@ -19,6 +19,12 @@ public final class EndpointGuard {
 
     static final Set<String> READ_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
+    /** The JSON body for {@link AccessDecision#FORBIDDEN}. An application's error page would hide the reason. */
+    static final String LOGIN_REQUIRED = """
+            {"loginRequired": true, "message": "The command was refused, because it has no login and was sent to a host \
+            name that is not this node's, such as that of a load balancer. Protect the endpoint with a login, or use \
+            the node's IP address."}""";
+
     /** Headers that identify a proxied request. */
     private static final Set<String> PROXY_HEADERS =
             Set.of("forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip", "via");

@@ -1,8 +1,11 @@
 package org.hatask.internal.actuator.endpoint;
 
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
 import org.springframework.http.server.reactive.ServerHttpRequest;
+import org.springframework.http.server.reactive.ServerHttpResponse;
 import org.springframework.web.server.ResponseStatusException;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebFilter;
@@ -41,8 +44,15 @@ public final class ReactiveEndpointGuard implements WebFilter {
                 .flatMap(decision -> switch (decision) {
                     case ALLOW -> chain.filter(exchange);
                     case NOT_FOUND -> Mono.error(new ResponseStatusException(HttpStatus.NOT_FOUND));
-                    case FORBIDDEN -> Mono.error(new ResponseStatusException(HttpStatus.FORBIDDEN));
+                    case FORBIDDEN -> requireLogin(exchange.getResponse());
                 });
+    }
+
+    private static Mono<Void> requireLogin(ServerHttpResponse response) {
+        response.setStatusCode(HttpStatus.FORBIDDEN);
+        response.getHeaders().setContentType(MediaType.APPLICATION_JSON);
+        byte[] body = EndpointGuard.LOGIN_REQUIRED.getBytes(StandardCharsets.UTF_8);
+        return response.writeWith(Mono.just(response.bufferFactory().wrap(body)));
     }
 
     private EndpointGuard.EndpointRequest toGuardRequest(ServerHttpRequest request, boolean loggedIn) {

@@ -5,6 +5,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -60,7 +61,11 @@ public final class ServletEndpointGuard {
         switch (decision) {
             case ALLOW -> {}
             case NOT_FOUND -> response.sendError(HttpServletResponse.SC_NOT_FOUND);
-            case FORBIDDEN -> response.sendError(HttpServletResponse.SC_FORBIDDEN);
+            case FORBIDDEN -> {
+                response.setStatus(HttpServletResponse.SC_FORBIDDEN);
+                response.setContentType("application/json");
+                response.getOutputStream().write(EndpointGuard.LOGIN_REQUIRED.getBytes(StandardCharsets.UTF_8));
+            }
         }
         return decision == EndpointGuard.AccessDecision.ALLOW;
     }

@@ -102,7 +102,7 @@ async function problem(response) {
   const body = await response.json().catch(() => null);
   if (response.type === 'opaqueredirect' || response.status === 401) {
     return 'You are not logged in. Reload this page.';
-  } else if (response.status === 403) {
+  } else if (response.status === 403 && !body?.loginRequired) {
     return 'Access is denied. If you have logged in again in the meantime, reload this page.';
   } else if (body?.message && !body.error) {
     // Spring Boot's own error responses have the field error, and a message that does not help.
