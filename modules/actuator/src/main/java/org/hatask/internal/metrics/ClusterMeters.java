@@ -114,7 +114,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
                 source -> source.masterChanges.doubleValue());
         meters.seconds(
                 "ha.cluster.master.absent",
-                "Duration of the current period without a master; 0 while there is a master",
+                "Duration of the current period without a master; 0 while there is a master, NaN while disconnected",
                 source -> seconds(source.currentAbsence()));
         meters.seconds(
                 "ha.cluster.master.gap",
@@ -135,7 +135,11 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
         return role() == Role.MASTER ? election.mastership().leaseRemaining() : null;
     }
 
-    private Duration currentAbsence() {
+    private @Nullable Duration currentAbsence() {
+        // A disconnected node keeps its last view, whose master may have lost its lease since.
+        if (coordination.status().state() != Coordination.Connectivity.CONNECTED) {
+            return null;
+        }
         Instant since = cluster.view().masterlessSince();
         return since == null ? Duration.ZERO : Duration.between(since, clock.instant());
     }

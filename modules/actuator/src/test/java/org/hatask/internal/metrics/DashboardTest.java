@@ -2,6 +2,7 @@ package org.hatask.internal.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,8 +34,26 @@ class DashboardTest {
                   - {expr: '%1$s', eval_time: 2m, exp_samples: [{value: 2}]}
                   - {expr: '%1$s', eval_time: 10m, exp_samples: []}
                   - {expr: '%2$s', eval_time: 2m, exp_samples: [{value: 2}]}
-                  - {expr: '%3$s', eval_time: 0m, exp_samples: []}
+                  - {expr: '%3$s', eval_time: 0m, exp_samples: [{labels: '{task="None"}', value: 0}]}
                   - {expr: '%3$s', eval_time: 1m, exp_samples: [{labels: '{task="mail"}', value: 1}]}
+            """;
+
+    /** Node a is disconnected from minute 1 on, and node b from minute 2 on. */
+    private static final String STORE_OUTAGE = """
+            tests:
+              - interval: 1m
+                input_series:
+                  - {series: 'ha_coordination_state{job="desk", instance="a", state="connected"}', values: 1 0 0}
+                  - {series: 'ha_coordination_state{job="desk", instance="b", state="connected"}', values: 1 1 0}
+                  - {series: 'ha_cluster_members{job="desk", instance="a", state="up"}', values: 2 2 2}
+                  - {series: 'ha_cluster_members{job="desk", instance="b", state="up"}', values: 2 1 1}
+                  - {series: 'ha_cluster_master_absent_seconds{job="desk", instance="a"}', values: 0 NaN NaN}
+                  - {series: 'ha_cluster_master_absent_seconds{job="desk", instance="b"}', values: 0 7 NaN}
+                promql_expr_test:
+                  - {expr: '%1$s', eval_time: 1m, exp_samples: [{value: 1}]}
+                  - {expr: '%1$s', eval_time: 2m, exp_samples: []}
+                  - {expr: '%2$s', eval_time: 1m, exp_samples: [{value: 7}]}
+                  - {expr: '%2$s', eval_time: 2m, exp_samples: []}
             """;
 
     @Test
@@ -42,8 +61,33 @@ class DashboardTest {
     void theFirstRowShowsTheStatusTheConcernsAndTheFailingTasks(@TempDir Path directory) throws Exception {
         Map<String, String> row = Documented.firstDashboardRow();
         assertThat(row.keySet()).containsExactly("Status", "Open concerns", "Failing tasks");
-        String test = INCIDENT.formatted(row.values().toArray()).replace("$job", "desk");
-        Path file = Files.writeString(directory.resolve("test.yml"), test);
+
+        assertPromtoolPasses(INCIDENT.formatted(row.values().toArray()), directory);
+    }
+
+    /** Grafana reduces a query over a range to its last value, however old that value is. */
+    @Test
+    void everyTileQueriesOnlyThePresent() throws Exception {
+        assertThat(Documented.tiles())
+                .isNotEmpty()
+                .allSatisfy((title, query) ->
+                        assertThat(query.path("instant").asBoolean()).as(title).isTrue());
+    }
+
+    @Test
+    @Extended
+    void tilesHaveNoDataThatOnlyADisconnectedNodeReports(@TempDir Path directory) throws Exception {
+        Map<String, String> panels = Documented.panels();
+
+        assertPromtoolPasses(
+                STORE_OUTAGE.formatted(
+                        panels.get("Members up").strip(),
+                        panels.get("Current time without a master").strip()),
+                directory);
+    }
+
+    private static void assertPromtoolPasses(String test, Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("test.yml"), test.replace("$job", "desk"));
 
         Programs.Result result =
                 Programs.run(List.of(Programs.assumeInstalled("promtool"), "test", "rules", file.toString()));

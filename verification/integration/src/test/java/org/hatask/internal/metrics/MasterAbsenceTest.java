@@ -116,6 +116,13 @@ class MasterAbsenceTest {
             assertThat(after.sum("ha_cluster_master_changes_total")).isOne();
             assertThat(after.sum("ha_tasks_runnable", "tasks=master")).isOne();
         });
+
+        nodes.cut("n1");
+        await().untilAsserted(() ->
+                assertThat(scrape("n1").sum("ha_cluster_master_absent_seconds")).isNaN());
+        nodes.resume("n1");
+        await().untilAsserted(() ->
+                assertThat(scrape("n1").sum("ha_cluster_master_absent_seconds")).isZero());
     }
 
     @Test

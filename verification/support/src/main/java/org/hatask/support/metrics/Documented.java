@@ -81,6 +81,17 @@ public final class Documented {
         return row;
     }
 
+    /** Returns the query of each panel that shows a single value, by the title of the panel. */
+    public static Map<String, JsonNode> tiles() throws IOException {
+        Map<String, JsonNode> tiles = new LinkedHashMap<>();
+        for (JsonNode panel : dashboard().path("panels")) {
+            if (panel.path("type").asText().equals("stat")) {
+                tiles.put(panel.path("title").asText(), panel.at("/targets/0"));
+            }
+        }
+        return tiles;
+    }
+
     private static JsonNode dashboard() throws IOException {
         return new ObjectMapper().readTree(Files.readString(DASHBOARD));
     }
