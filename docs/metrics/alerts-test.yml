@@ -3,6 +3,35 @@ rule_files: [alerts.yml]
 evaluation_interval: 15s
 
 tests:
+  - name: the death of all nodes of one cluster fires an alert without the series up, but a restart or one death does not
+    interval: 15s
+    input_series:
+      - series: ha_cluster_epoch{job="desk", instance="a"}
+        values: 1x8 stale _x3 2x26 stale
+      - series: ha_cluster_epoch{job="shop", instance="b"}
+        values: 1x8 stale
+      - series: ha_cluster_epoch{job="shop", instance="c"}
+        values: 1x240
+    alert_rule_test:
+      - {eval_time: 3m, alertname: HaMetricsMissing}
+      - {eval_time: 9m, alertname: HaMetricsMissing}
+      - {eval_time: 13m, alertname: HaMetricsMissing, exp_alerts: &desk [{
+          exp_labels: {severity: critical, job: desk},
+          exp_annotations: {summary: "No node of desk reports metrics. All nodes are down, or Prometheus cannot scrape them."}}]}
+      - {eval_time: 1h, alertname: HaMetricsMissing, exp_alerts: *desk}
+
+  - name: a scrape that has never worked fires an alert
+    interval: 15s
+    input_series:
+      - series: up{job="desk", instance="a"}
+        values: 0x20
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: HaMetricsMissing
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "No node of any cluster reports metrics. All nodes are down, or Prometheus cannot scrape them."}
+
   - name: a missing master fires an alert, but a hand-over does not
     interval: 15s
     input_series:

@@ -8,6 +8,16 @@
 groups:
   - name: ha-task-cluster
     rules:
+      - alert: HaMetricsMissing
+        # All other alerts end when the last node dies. "up" disappears too when service discovery drops the targets, so the
+        # first part finds the clusters that had metrics within a day. The second part needs no earlier metrics.
+        expr: |
+          (group by (job) (last_over_time(ha_cluster_epoch[1d])) unless on (job) ha_cluster_epoch)
+          or on () absent(ha_cluster_epoch)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node of {{ or $labels.job "any cluster" }} reports metrics. All nodes are down, or Prometheus cannot scrape them.'
       - alert: HaTasksStopped
         expr: min by (job, tasks) (ha_tasks_runnable) == 0
         for: 1m
