@@ -30,6 +30,7 @@ import org.hatask.internal.autoconfigure.properties.DurationUnitHandler;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.support.Documentation;
 import org.hatask.support.Documentation.Sample;
+import org.hatask.support.GuideCode;
 import org.hatask.support.jdbc.Scripts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -91,14 +92,36 @@ class SamplesTest {
     void everyConfigurationSampleHasOnlyExistingPropertiesAndValidValues() throws IOException {
         List<Sample> samples = Documentation.samples("yaml", "properties");
         for (Sample sample : samples) {
-            // The other samples configure Kubernetes and Liquibase.
-            if (Stream.of("apiVersion:", "databaseChangeLog:").noneMatch(sample.text()::startsWith)) {
+            // The other samples configure Kubernetes, Liquibase and Prometheus.
+            if (Stream.of("apiVersion:", "databaseChangeLog:", "scrape_configs:")
+                    .noneMatch(sample.text()::startsWith)) {
                 check(sample);
             }
         }
 
         assertThat(samples).hasSizeGreaterThan(10);
         assertThat(mistakes).isEmpty();
+    }
+
+    /** A later exposure replaces an earlier one, so a reader who follows two pages would lose an endpoint. */
+    @Test
+    void allPagesButTheTutorialExposeTheSameEndpoints() throws IOException {
+        Set<String> exposures = new TreeSet<>();
+        for (Path page : Documentation.pages()) {
+            if (!page.endsWith("getting-started.md")) {
+                exposures.addAll(all(Pattern.compile("exposure\\.include[=:] ?([\\w, ]+)"), Files.readString(page)));
+            }
+        }
+
+        assertThat(exposures).containsExactly("health,ha,prometheus");
+    }
+
+    @Test
+    void theChecklistForProductionContainsTheDatabasePropertiesOfTheReadme() throws IOException {
+        String checklist = new GuideCode("docs/guides/deployment.md").sampleWith("properties", "exposure");
+        String readme = new GuideCode("README.md").sampleWith("properties", "datasource");
+
+        assertThat(checklist.lines()).containsAll(readme.lines().toList());
     }
 
     private void check(Sample sample) throws IOException {

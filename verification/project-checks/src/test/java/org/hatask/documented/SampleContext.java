@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import org.hatask.HaSchedules;
 import org.hatask.HaTasks;
 import org.hatask.JdbcFence;
-import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The base class of the compiled documentation samples. Provides the application types and fields that the samples refer to. */
@@ -160,7 +159,6 @@ public abstract class SampleContext {
     protected Table<Trade> trades;
     protected HaTasks tasks;
     protected HaSchedules schedules;
-    protected HttpSecurity http;
     protected LocalDate day;
     protected List<LocalDate> days;
     protected int pages;

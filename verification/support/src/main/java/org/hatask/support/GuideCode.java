@@ -49,7 +49,12 @@ public record GuideCode(String page) {
 
     /** Returns the first Java sample that contains the text. */
     public String sampleWith(String text) throws IOException {
-        return samples("java").filter(code -> code.contains(text)).findFirst().orElseThrow();
+        return sampleWith("java", text);
+    }
+
+    /** Returns the first sample in this language that contains the text. */
+    public String sampleWith(String language, String text) throws IOException {
+        return samples(language).filter(code -> code.contains(text)).findFirst().orElseThrow();
     }
 
     /** Compiles all Java samples of the page, which must be whole classes. */

@@ -10,10 +10,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
-import org.hatask.integration.Boot;
 import org.hatask.integration.TestNodes;
 import org.hatask.support.Documentation;
-import org.hatask.support.Documentation.Sample;
 import org.hatask.support.EachGeneration;
 import org.hatask.support.Extended;
 import org.hatask.support.GuideCode;
@@ -26,7 +24,7 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.security.crypto.bcrypt.BCrypt;
 
-/** Runs the {@code curl} commands of all pages behind each printed security chain, as {@code docs/security.md} says. */
+/** Runs the {@code curl} commands of all pages behind the printed security configuration, as {@code docs/security.md} says. */
 @Timeout(300)
 @EachGeneration
 @Extended
@@ -34,19 +32,6 @@ class ScriptCommandsTest {
 
     private static final String OPTIONS = "-u \"$LOGIN\" -b \"$COOKIES\" -H \"$CSRF\"";
     private static final Pattern STATUS = Pattern.compile("status=(\\d+)");
-
-    private static final String IMPORTS =
-            """
-            import %s;
-            import org.springframework.context.annotation.*;
-            import org.springframework.security.authentication.ProviderManager;
-            import org.springframework.security.authentication.dao.DaoAuthenticationProvider;
-            import org.springframework.security.config.Customizer;
-            import org.springframework.security.config.annotation.web.builders.HttpSecurity;
-            import org.springframework.security.core.userdetails.User;
-            import org.springframework.security.provisioning.InMemoryUserDetailsManager;
-            import org.springframework.security.web.SecurityFilterChain;
-            """.formatted(Boot.anyEndpoint().getClass().getEnclosingClass().getName());
 
     @TempDir
     Path folder;
@@ -70,32 +55,16 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void theDocumentedCurlCommandsWorkBehindTheSecurityRulesForTheEndpoint() throws Exception {
-        String rules = new GuideCode("docs/security.md").sampleWith("authorizeHttpRequests");
-
-        runBehind(
-                "EndpointRules",
-                "@Bean SecurityFilterChain chain(HttpSecurity http) throws Exception {\n" + rules
-                        + "return http.build(); }");
-    }
-
-    @Test
-    void theDocumentedCurlCommandsWorkBehindTheSecurityChainOfTheConsole() throws Exception {
-        runBehind("ConsoleChain", new GuideCode("docs/console.md").sampleWith("SecurityFilterChain console"));
-    }
-
-    private void runBehind(String className, String chain) throws Exception {
-        String code = IMPORTS + "@Import(ScriptCommandsTest.Application.class) class " + className + " {" + chain + "}";
+    void theDocumentedCurlCommandsWorkBehindTheSecurityConfiguration() throws Exception {
+        String code = ProductionRecipe.securityConfiguration()
+                + "@Import({ScriptCommandsTest.Application.class, OperationsSecurity.class}) class Guarded {}";
         Class<?> application =
                 GuideCode.compile(code, MethodHandles.lookup(), folder).get(0);
         try (TestNodes nodes = new TestNodes(
                         application,
                         "ha.console.enabled=true",
                         "management.endpoint.ha.access=unrestricted",
-                        "spring.security.user.name=operator",
-                        "spring.security.user.password=secret",
-                        "spring.security.user.roles=OPERATOR",
-                        "console.password-hash=" + BCrypt.hashpw("secret", BCrypt.gensalt(4)))
+                        "OPERATOR_HASH=" + BCrypt.hashpw("secret", BCrypt.gensalt(4)))
                 .withTasksInH2()) {
             nodes.startAll("n2");
             // This file leads the printed address to the node, so that the commands stay unchanged.
@@ -105,11 +74,7 @@ class ScriptCommandsTest {
                     silent
                     write-out = "\\nstatus=%%{http_code}\\n"
                     """.formatted(nodes.port("n2")));
-            String recipe = Documentation.samplesOf(Documentation.ROOT.resolve("docs/security.md")).stream()
-                    .map(Sample::text)
-                    .filter(text -> text.contains(OPTIONS))
-                    .findFirst()
-                    .orElseThrow();
+            String recipe = ProductionRecipe.script();
 
             assertThat(statuses(recipe.replace(" -H \"$CSRF\"", "")))
                     .singleElement()
