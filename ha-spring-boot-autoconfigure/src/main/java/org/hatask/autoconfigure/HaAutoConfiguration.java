@@ -23,6 +23,7 @@ import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.DurableSchedules;
 import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.TaskStoreAccess;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.durable.transaction.TransactionWarning;
@@ -264,10 +265,11 @@ public class HaAutoConfiguration {
         Supplier<TaskStore> store = properties.hasTaskStore() && beans.containsBean(JdbcStores.TASK_STORE_BEAN)
                 ? SingletonSupplier.of(() -> store(beans))
                 : null;
+        String advice = TaskStoreAdvice.of(properties, environment, beans);
         return new TaskManager(
-                store,
+                new TaskStoreAccess(store, engine.registrar(), advice),
                 () -> workerSettings(properties, engine.executor(), engine.tasks(), beans),
-                new DurableDependencies(engine, TaskStoreAdvice.of(properties, environment, beans)));
+                new DurableDependencies(engine, advice));
     }
 
     private static WorkerSettings workerSettings(
@@ -300,13 +302,13 @@ public class HaAutoConfiguration {
     /** Implements {@link org.hatask.HaTasks}. */
     @Bean
     DurableTasks haTasks(Engine engine, TaskManager manager) {
-        return new DurableTasks(engine, manager);
+        return manager.newTasks(engine);
     }
 
     /** Implements {@link org.hatask.HaSchedules}. */
     @Bean
     DurableSchedules haSchedules(DurableTasks tasks, TaskManager manager) {
-        return new DurableSchedules(tasks, manager);
+        return manager.newSchedules(tasks);
     }
 
     @Bean

@@ -16,6 +16,8 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -116,6 +118,24 @@ class ArchitectureTest {
             .should()
             .beFreeOfCycles()
             .ignoreDependency(simpleName("TaskStore"), simpleName("BatchStore").or(simpleName("ScheduleStore")));
+
+    /** A nested class counts as a part of its outer class. */
+    @ArchTest
+    static final ArchRule theEntryPointsToDurableTasksHaveNoCycles = slices().assignedFrom(new SliceAssignment() {
+                @Override
+                public SliceIdentifier getIdentifierOf(JavaClass type) {
+                    return type.getPackageName().equals(INTERNAL + "durable")
+                            ? SliceIdentifier.of(type.getName().split("\\$")[0])
+                            : SliceIdentifier.ignore();
+                }
+
+                @Override
+                public String getDescription() {
+                    return "the classes of the package durable";
+                }
+            })
+            .should()
+            .beFreeOfCycles();
 
     /** To the worker, a child of a batch and a run of a schedule are ordinary tasks. */
     @ArchTest

@@ -87,6 +87,11 @@ public final class TaskRegistrar {
         return collectedTasks;
     }
 
+    /** Returns whether the singletons are created, so that {@link #registry()} is available. */
+    public boolean hasCollected() {
+        return registry != null;
+    }
+
     public TaskProxies proxies() {
         return processor.proxies();
     }

@@ -3,16 +3,12 @@ package org.hatask.internal.durable;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
-import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.admin.ActivityRecorder;
-import org.hatask.internal.durable.batch.BatchStaging;
 import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.claim.ClaimLoop;
 import org.hatask.internal.durable.claim.TaskSignals;
@@ -27,6 +23,7 @@ import org.hatask.internal.durable.schedule.SchedulingNode;
 import org.hatask.internal.durable.submit.FailureHandlers;
 import org.hatask.internal.durable.submit.ResultPoller;
 import org.hatask.internal.durable.watch.DurableStatus;
+import org.hatask.internal.durable.watch.FailureCache;
 import org.hatask.internal.durable.watch.WorkWatch;
 import org.hatask.internal.durable.worker.AwaitedTasks;
 import org.hatask.internal.durable.worker.BackgroundJobs;
@@ -50,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The {@link ClaimLoop} executes durable tasks, and the {@link TaskSupervisor} recovers those of lost nodes. The
  * {@linkplain TaskFeature features} add schedules, batches, results and the status.
  */
-class DurableRuntime extends DurableMode {
+class DurableRuntime implements DurableMode {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
 
@@ -72,10 +69,10 @@ class DurableRuntime extends DurableMode {
     private final TaskSupervisor supervisor;
     private final ActivityRecorder activity;
 
-    DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings) {
-        super(manager);
+    DurableRuntime(
+            TaskStoreAccess access, DurableDependencies dependencies, WorkerSettings settings, FailureCache failures) {
         this.dependencies = dependencies;
-        store = manager.store();
+        store = access.store();
         TaskStore reservedStore = store.reserved();
         TaskRegistry registry = dependencies.registry().get();
         ClusterState cluster = dependencies.cluster();
@@ -86,14 +83,14 @@ class DurableRuntime extends DurableMode {
                 cluster,
                 registry,
                 dependencies.codec(),
-                manager.declaredTasks(),
-                manager::nextId,
+                dependencies.declaredTasks(),
+                access::nextId,
                 this::onChanged,
                 dependencies.events());
         schedules = new ScheduleRuntime(store, reservedStore, dependencies.coordination(), node, jobs);
         batches = new Batches(
-                store, reservedStore, dependencies, settings.retention(), manager::nextId, this::announce, jobs);
-        FailureHandlers handlers = new FailureHandlers(store, registry, cluster, manager::nextId);
+                store, reservedStore, dependencies, settings.retention(), access::nextId, this::announce, jobs);
+        FailureHandlers handlers = new FailureHandlers(store, registry, cluster, access::nextId);
         activity = new ActivityRecorder(store, dependencies.directCalls(), System::nanoTime);
         Function<TaskStore, TaskChanges> changesIn = target ->
                 new TaskChanges(target, handlers::handlerFor, this::announce, this::onStored, batches::unpark);
@@ -105,7 +102,7 @@ class DurableRuntime extends DurableMode {
                 store,
                 storeMonitor,
                 dependencies,
-                manager.failures,
+                failures,
                 activity,
                 limits,
                 batches,
@@ -158,7 +155,7 @@ class DurableRuntime extends DurableMode {
     // The lifecycle
 
     @Override
-    void start() {
+    public void start() {
         features.forEach(TaskFeature::start);
         // Changes of the view before this point affect no task of this node.
         dependencies.cluster().addListener(this::onViewChanged);
@@ -183,43 +180,32 @@ class DurableRuntime extends DurableMode {
     }
 
     @Override
-    boolean isRunning() {
-        return true;
-    }
-
-    @Override
-    boolean hasStoredSchedules() {
+    public boolean hasStoredSchedules() {
         return schedules.hasDeclared();
     }
 
     @Override
-    @Nullable
-    String check() {
+    public @Nullable String check() {
         return claimLoop.runner().errors().check();
     }
 
     @Override
-    void onEngineFailure() {
+    public void onEngineFailure() {
         claimLoop.onEngineFailure();
     }
 
     @Override
-    void stop() {
+    public void stop() {
         claimLoop.recordShutdown();
     }
 
     @Override
-    void finish() {
+    public void finish() {
         claimLoop.finish(STOP_TIMEOUT);
     }
 
     @Override
-    void failResultWaits() {
-        results.close();
-    }
-
-    @Override
-    void close() {
+    public void close() {
         flushActivity();
         jobs.stopAllExcept(ClaimLoop.THREADS);
         claimLoop.close(STOP_TIMEOUT);
@@ -234,47 +220,25 @@ class DurableRuntime extends DurableMode {
 
     // The requests of the application and of operators
 
-    @Override
-    DurableRuntime runtime() {
-        return this;
-    }
-
-    @Override
-    boolean isOrdered(TaskDefinition task) {
-        return limits.isOrdered(task.name());
-    }
-
-    @Override
-    @Nullable
-    BatchStaging staging() {
-        return batches.parents().current();
-    }
-
-    @Override
-    Optional<String> explainUnreleased(String taskId) {
-        return batches.parents().explainUnreleased(taskId);
-    }
-
-    @Override
-    Optional<TaskChange> restart(String taskId, UnaryOperator<TaskRecord> rule) {
-        return batches.restart(taskId, rule);
-    }
-
-    @Override
+    /** See {@link ResultPoller#register}. */
     CompletableFuture<TaskRecord> resultFuture(String taskId) {
         return awaitedResults.register(taskId);
     }
 
+    /** Returns whether the thread that reads a result also runs the application's callbacks on its future. */
+    boolean completesResultsInPlace() {
+        return false;
+    }
+
     @Override
-    int dismissSchedules(String task) {
+    public int dismissSchedules(String task) {
         int dismissed = schedules.schedules().dismissAll(task);
-        refreshFailures();
+        watch.refreshFailures();
         return dismissed;
     }
 
     // The events that give the jobs a reason to run
 
-    @Override
     void onSubmitted(List<TaskRecord> tasks) {
         tasks.stream()
                 .filter(task ->
@@ -286,7 +250,6 @@ class DurableRuntime extends DurableMode {
         claimLoop.announce(task);
     }
 
-    @Override
     void onChanged(TaskRecord task) {
         claimLoop.onChanged(task);
     }
@@ -317,7 +280,7 @@ class DurableRuntime extends DurableMode {
     }
 
     @Override
-    void onProcessDied(String incarnation) {
+    public void onProcessDied(String incarnation) {
         supervisor.onProcessDied(incarnation);
         takeOverWork();
     }
@@ -328,26 +291,10 @@ class DurableRuntime extends DurableMode {
         jobs.wakeAll();
     }
 
-    /** Wakes the sleeping jobs after a test has moved the clock, because work may then be due. */
-    @Override
-    void onClockMoved() {
-        jobs.wakeAll();
-    }
-
     // The status
 
     @Override
-    DurableStatus status() {
+    public DurableStatus status() {
         return watch.status();
-    }
-
-    @Override
-    long supersededOutcomes() {
-        return claimLoop.runner().supersededOutcomes();
-    }
-
-    @Override
-    void refreshFailures() {
-        watch.refreshFailures();
     }
 }

@@ -17,16 +17,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements {@link HaSchedules}. Validates the arguments, and passes changes to {@link Schedules}. Stateless.
  */
-public final class DurableSchedules implements HaSchedules {
+public record DurableSchedules(DurableTasks tasks, TaskStoreAccess access, CurrentMode mode) implements HaSchedules {
 
     private static final int MAX_ID_LENGTH = 150;
 
-    private final DurableTasks tasks;
-    private final TaskManager manager;
-
-    public DurableSchedules(DurableTasks tasks, TaskManager manager) {
-        this.tasks = tasks;
-        this.manager = manager;
+    private Schedules schedules() {
+        return mode.runtime().schedules.schedules();
     }
 
     @Override
@@ -44,7 +40,7 @@ public final class DurableSchedules implements HaSchedules {
                     "The id of a schedule must not contain the character NUL, which databases cannot store.");
         }
         CheckedCall call = tasks.checkScheduledCall(task, arguments);
-        if (manager.limits().isOrdered(call.task().name())) {
+        if (mode.runtime().limits.isOrdered(call.task().name())) {
             throw new IllegalArgumentException(
                     "Task '" + task + "' cannot have a schedule, because its limit is ordered, and"
                             + " a schedule has no place in the order of its key. Schedule another task that submits this one.");
@@ -59,8 +55,8 @@ public final class DurableSchedules implements HaSchedules {
     @SuppressWarnings("ReturnValueIgnored") // A deferred write has no caller to receive its result.
     private <T> T write(String description, Function<Schedules, T> expectedResult, Function<Schedules, T> write) {
         try {
-            Schedules schedules = manager.schedules();
-            if (!Transaction.isOpen() || manager.store().joinsTransaction()) {
+            Schedules schedules = schedules();
+            if (!Transaction.isOpen() || access.store().joinsTransaction()) {
                 return write.apply(schedules);
             }
             T result = expectedResult.apply(schedules);
@@ -74,13 +70,13 @@ public final class DurableSchedules implements HaSchedules {
 
     @Override
     public Optional<HaSchedule> find(String task, String id) {
-        return manager.schedules().find(task, id);
+        return schedules().find(task, id);
     }
 
     @Override
     public List<HaSchedule> list(@Nullable String task, @Nullable HaSchedule after, int atMost) {
         TaskQuery.checkPageSize(atMost);
-        return manager.schedules().list(task, after, atMost);
+        return schedules().list(task, after, atMost);
     }
 
     @Override
@@ -106,7 +102,7 @@ public final class DurableSchedules implements HaSchedules {
         DurableTasks.requireArgument(task, "name of the task");
         DurableTasks.requireArgument(id, "id of the schedule");
         if (id.isEmpty() && find(task, id).isEmpty()) {
-            manager.mode().runtime().schedules.awaitDeclared();
+            mode.runtime().schedules.awaitDeclared();
         }
     }
 

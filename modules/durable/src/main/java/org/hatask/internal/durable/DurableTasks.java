@@ -82,19 +82,21 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     private final Supplier<TaskRegistry> registry;
     private final ClusterState cluster;
     private final TaskCodec codec;
-    private final TaskManager manager;
+    private final TaskStoreAccess access;
+    private final CurrentMode mode;
     private final TaskReads reads;
     private final TaskCommands commands;
     private final UnaryOperator<String> callerContext;
     private final SubmissionCheck submissionCheck;
 
-    public DurableTasks(Engine engine, TaskManager manager) {
+    DurableTasks(Engine engine, TaskStoreAccess access, CurrentMode mode, TaskReads reads, TaskCommands commands) {
         this.registry = engine::tasks;
         this.cluster = engine.cluster().state();
         this.codec = engine.codec();
-        this.manager = manager;
-        this.reads = manager.reads();
-        this.commands = manager.commands();
+        this.access = access;
+        this.mode = mode;
+        this.reads = reads;
+        this.commands = commands;
         this.callerContext = engine.executor()::captureForStore;
         this.submissionCheck = engine.submissionCheck();
     }
@@ -103,11 +105,11 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) {
         PreparedSubmission submission = new PreparedSubmission(new CheckedCall(
                 task, serializeArguments(task, arguments), task.flow().key(arguments)));
-        if (!task.signature().async() || staging() != null) {
+        if (!task.signature().async() || mode.staging() != null) {
             submission.submit();
             return task.signature().async() ? resultOfUnreleasedChild(task.name()) : null;
         }
-        String id = manager.nextId();
+        String id = access.nextId();
         TransactionResult<@Nullable Object> result = new TransactionResult<>(id);
         TransactionResult.rejectWaitsInTransaction(id);
         CompletableFuture<Void> stored = new CompletableFuture<>();
@@ -118,8 +120,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                         error -> result.completeExceptionally(FutureFailures.wrap(error)))
                 .get(0);
         // The task may be stored only after a commit, when the thread can have another context.
-        Executor callbacks = manager.mode()
-                .resultCallbacks(StoredContext.parse(record.context()).values());
+        Executor callbacks =
+                mode.resultCallbacks(StoredContext.parse(record.context()).values());
         stored.thenRun(() -> completeWhenFinished(id, Function.identity(), result, callbacks));
         return result;
     }
@@ -238,10 +240,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             this.task = call.task();
             this.arguments = call.arguments();
             this.flow = new TaskFlow(
-                    call.taskKey(),
-                    task.flow().priority(),
-                    call.taskKey() != null && manager.mode().isOrdered(task),
-                    null);
+                    call.taskKey(), task.flow().priority(), call.taskKey() != null && mode.isOrdered(task), null);
         }
 
         @Override
@@ -352,9 +351,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         if (prepared.isEmpty()) {
             return List.of();
         }
-        BatchStaging staging = staging();
+        BatchStaging staging = mode.staging();
         return (staging == null
-                        ? submit(prepared, manager::nextId, stored -> {}, reason -> {})
+                        ? submit(prepared, access::nextId, stored -> {}, reason -> {})
                         : stage(staging, prepared))
                 .stream().map(TaskRecord::view).toList();
     }
@@ -371,13 +370,13 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
         List<String> ids = Stream.generate(newIds).limit(submissions.size()).toList();
         try {
-            TaskStore store = manager.store();
+            TaskStore store = access.store();
             Instant now = store.now();
             List<TaskRecord> records = IntStream.range(0, ids.size())
                     .mapToObj(i -> submissions.get(i).toRecord(ids.get(i), now))
                     .toList();
             Consumer<List<TaskRecord>> onStored = storedRecords -> {
-                manager.mode().onSubmitted(records);
+                mode.onSubmitted(records);
                 stored.accept(storedRecords);
             };
             if (Transaction.isOpen() && !store.joinsTransaction()) {
@@ -461,17 +460,12 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     + "' is not a durable task of this node"
                     + " with one parameter of type BatchResult or none. Durable tasks are " + durableNames() + ".");
         }
-        return manager.batches().parents().submit(then, submissions);
-    }
-
-    /** Returns the staging that receives the submissions of the current thread, or null. */
-    private @Nullable BatchStaging staging() {
-        return manager.mode().staging();
+        return mode.runtime().batches.parents().submit(then, submissions);
     }
 
     private List<TaskRecord> stage(BatchStaging staging, List<PreparedSubmission> submissions) {
 
-        TaskStore store = manager.store();
+        TaskStore store = access.store();
         Instant now = store.now();
         return staging.add(submissions.stream()
                 .map(submission -> {
@@ -481,7 +475,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                                         + " cannot have an idempotency key. The batch already releases its children only once. Remove the key,"
                                         + " or let a child submit this task.");
                     }
-                    TaskRecord child = submission.toRecord(manager.nextId(), now);
+                    TaskRecord child = submission.toRecord(access.nextId(), now);
                     store.requireStorable(child);
                     return child;
                 })
@@ -497,7 +491,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     @Override
     public Optional<BatchStatus> findBatch(String id) {
         requireArgument(id, "id of the batch");
-        return manager.batches().find(id);
+        return mode.runtime().batches.find(id);
     }
 
     @Override
@@ -558,11 +552,11 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public <T> CompletableFuture<@Nullable T> result(String taskId, Class<T> type) {
         requireArgument(taskId, "id of the task");
         requireArgument(type, "type of the result");
-        if (staging() != null && commands.explainUnreleased(taskId).isPresent()) {
+        if (mode.staging() != null && commands.explainUnreleased(taskId).isPresent()) {
             return resultOfUnreleasedChild(taskId);
         }
         CompletableFuture<@Nullable T> result = new TransactionResult<>(taskId);
-        completeWhenFinished(taskId, type::cast, result, manager.mode().resultCallbacks(null));
+        completeWhenFinished(taskId, type::cast, result, mode.resultCallbacks(null));
         return result;
     }
 
@@ -572,7 +566,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             Function<@Nullable Object, @Nullable T> cast,
             CompletableFuture<@Nullable T> result,
             Executor callbacks) {
-        CompletableFuture<TaskRecord> finished = manager.mode().resultFuture(taskId);
+        CompletableFuture<TaskRecord> finished = mode.resultFuture(taskId);
         finished.whenCompleteAsync(
                 (record, error) -> {
                     if (record == null) {
@@ -655,10 +649,10 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         });
         // The transaction of a cancelled task cannot commit, so it could never store its own cancellation.
         String ownId = TaskContext.find().map(TaskContext::taskId).orElse(null);
-        if (taskId.equals(ownId) || !Transaction.isOpen() || !manager.store().joinsTransaction()) {
+        if (taskId.equals(ownId) || !Transaction.isOpen() || !access.store().joinsTransaction()) {
             return commands.cancel(taskId).isPresent();
         }
-        boolean cancelled = manager.store().cancelInTransaction(taskId, manager.mode()::onChanged);
+        boolean cancelled = access.store().cancelInTransaction(taskId, mode::onChanged);
         if (cancelled) {
             TransactionResult.rejectWaitsInTransaction(taskId);
         }
@@ -720,8 +714,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         copy.priority(original.flow().priority());
         copy.idempotencyKey("rerun-of-" + original.id());
         copy.context = original.context();
-        return submit(List.of(copy), manager::nextId, stored -> {}, reason -> {})
-                .get(0);
+        return submit(List.of(copy), access::nextId, stored -> {}, reason -> {}).get(0);
     }
 
     @Override

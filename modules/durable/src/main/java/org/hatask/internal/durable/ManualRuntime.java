@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.TaskState;
@@ -23,6 +22,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.CoordinatedScheduler;
 import org.hatask.internal.durable.schedule.Schedule;
+import org.hatask.internal.durable.watch.FailureCache;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.WorkerSettings;
 import org.jspecify.annotations.Nullable;
@@ -35,26 +35,31 @@ public final class ManualRuntime {
 
     private record Started(DurableRuntime runtime, ManualClaimLoop claimLoop) {}
 
-    private final TaskManager manager;
+    private final TaskStoreAccess access;
+    private final TaskReads reads;
+    private final TaskCommands commands;
     private final DurableDependencies dependencies;
     private volatile @Nullable Started started;
 
-    ManualRuntime(TaskManager manager, DurableDependencies dependencies) {
-        this.manager = manager;
+    ManualRuntime(TaskStoreAccess access, TaskReads reads, TaskCommands commands, DurableDependencies dependencies) {
+        this.access = access;
+        this.reads = reads;
+        this.commands = commands;
         this.dependencies = dependencies;
     }
 
     /** Creates the mode for a test with a task store. */
-    DurableMode createMode(WorkerSettings settings) {
+    DurableMode createMode(WorkerSettings settings, FailureCache failures) {
         return new TestMode(
-                new WorkerSettings(LEASE, settings.concurrency(), settings.pollInterval(), settings.retention()));
+                new WorkerSettings(LEASE, settings.concurrency(), settings.pollInterval(), settings.retention()),
+                failures);
     }
 
     /** Runs no background job. Claims a task only when the test asks for it, and delivers results on the calling thread. */
     private final class TestMode extends DurableRuntime {
 
-        TestMode(WorkerSettings settings) {
-            super(ManualRuntime.this.manager, ManualRuntime.this.dependencies, settings);
+        TestMode(WorkerSettings settings, FailureCache failures) {
+            super(access, ManualRuntime.this.dependencies, settings, failures);
             jobs.stopAllExcept(Set.of());
         }
 
@@ -73,8 +78,8 @@ public final class ManualRuntime {
         }
 
         @Override
-        Executor resultCallbacks(@Nullable String callerContext) {
-            return Runnable::run;
+        boolean completesResultsInPlace() {
+            return true;
         }
 
         @Override
@@ -86,16 +91,16 @@ public final class ManualRuntime {
     private Started started() {
         if (started == null) {
             throw new IllegalStateException(
-                    manager.hasStore()
+                    access.hasStore()
                             ? "The test has no durable tasks. In a slice test, add their beans with @Import."
-                            : manager.notRunningReason());
+                            : access.notRunningReason());
         }
         return started;
     }
 
     /** Returns the store, or null if the application stores no tasks. */
     public @Nullable TaskStore store() {
-        return started == null ? null : manager.store();
+        return started == null ? null : access.store();
     }
 
     /** Prepares the next test, after the store was emptied. */
@@ -111,9 +116,9 @@ public final class ManualRuntime {
         DurableRuntime runtime = started().runtime();
         String worker = runtime.claimLoop.lease().worker();
         // Reads first, because the transaction of the test may have locked the row.
-        if (worker != null && !manager.store().workers().ids().contains(worker)) {
+        if (worker != null && !access.store().workers().ids().contains(worker)) {
             Node self = dependencies.cluster().view().self();
-            manager.store().workers().register(worker, self.id(), self.incarnation(), LEASE);
+            access.store().workers().register(worker, self.id(), self.incarnation(), LEASE);
             runtime.schedules.declare();
         }
     }
@@ -126,13 +131,13 @@ public final class ManualRuntime {
         List<TaskRecord> page;
         do {
             TaskQuery.Position after = found.isEmpty() ? null : TaskQuery.Position.of(found.get(found.size() - 1));
-            page = manager.reads().list(new TaskQuery(name, Set.of(), after, TaskQuery.MAX));
+            page = reads.list(new TaskQuery(name, Set.of(), after, TaskQuery.MAX));
             found.addAll(page);
         } while (page.size() == TaskQuery.MAX);
         Collections.reverse(found);
         return found.stream()
                 .filter(summary -> summary.state() != TaskState.STAGED)
-                .flatMap(summary -> manager.reads().find(summary.id()).stream())
+                .flatMap(summary -> reads.find(summary.id()).stream())
                 .toList();
     }
 
@@ -164,7 +169,7 @@ public final class ManualRuntime {
             throw new IllegalArgumentException(
                     "Task " + name + " is not @Scheduled. For a schedule of HaSchedules, also pass its id.");
         }
-        if (id.isEmpty() && !manager.hasStore()) {
+        if (id.isEmpty() && !access.hasStore()) {
             return runWithoutStore(task, time);
         }
         if (!started().claimLoop().mayRun(task.name())) {
@@ -179,14 +184,14 @@ public final class ManualRuntime {
                 .templateOf(task, id)
                 .orElseThrow(() -> new IllegalArgumentException("Task " + name + " has no schedule '" + id + "'."))
                 .toTask(
-                        manager.nextId(),
+                        access.nextId(),
                         new Schedule.Identity(task.name(), id),
                         time,
-                        manager.reads().now(),
+                        reads.now(),
                         dependencies.cluster().view().self().id());
-        manager.store().submit(List.of(run));
+        access.store().submit(List.of(run));
         if (!started().claimLoop().run(run.id())) {
-            manager.commands().cancel(run.id());
+            commands.cancel(run.id());
             throw new IllegalStateException("Task " + name
                     + " did not run, because its previous run or batch has not finished. Call runDue() first.");
         }
@@ -211,7 +216,7 @@ public final class ManualRuntime {
         TaskRegistry registry = dependencies.registry().get();
         return registry.find(name)
                 .filter(task -> task.isStored() || task.schedule().isDeclared())
-                .orElseThrow(() -> new IllegalArgumentException("There is no durable or scheduled task " + name
-                        + ". The tasks are " + manager.reads().ownNames() + "."));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "There is no durable or scheduled task " + name + ". The tasks are " + reads.ownNames() + "."));
     }
 }

@@ -7,58 +7,56 @@ import org.hatask.internal.durable.worker.DurableDependencies;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the declared schedules on a node without a task store. For durable tasks, the node stays idle. */
-final class SchedulesOnlyMode extends DurableMode {
+final class SchedulesOnlyMode implements DurableMode {
 
     private final CoordinatedScheduler scheduler;
 
-    SchedulesOnlyMode(TaskManager manager, DurableDependencies dependencies, InstantSource clock) {
-        super(manager);
-        scheduler = new CoordinatedScheduler(manager.declaredTasks(), dependencies, clock);
+    SchedulesOnlyMode(DurableDependencies dependencies, InstantSource clock) {
+        scheduler = new CoordinatedScheduler(dependencies.declaredTasks(), dependencies, clock);
     }
 
     @Override
-    void start() {
+    public void start() {
         scheduler.start();
     }
 
     @Override
-    boolean hasStoredSchedules() {
+    public boolean hasStoredSchedules() {
         return scheduler.hasDeclared();
     }
 
     @Override
-    void onProcessDied(String incarnation) {
+    public void onProcessDied(String incarnation) {
         scheduler.onProcessDied(incarnation);
     }
 
     @Override
-    void onEngineFailure() {
+    public void onEngineFailure() {
         scheduler.abandon();
     }
 
     @Override
-    void stop() {
+    public void stop() {
         scheduler.recordShutdown();
     }
 
     @Override
-    void finish() {
+    public void finish() {
         scheduler.close();
     }
 
     @Override
-    void close() {
+    public void close() {
         scheduler.abandon();
     }
 
     @Override
-    @Nullable
-    DurableStatus status() {
+    public @Nullable DurableStatus status() {
         return DurableStatus.withoutStore(scheduler.longRuns(), scheduler.failures(), scheduler.stalled());
     }
 
     @Override
-    int dismissSchedules(String task) {
+    public int dismissSchedules(String task) {
         return scheduler.dismiss(task) ? 1 : 0;
     }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #runNow} need only a task store, and {@link #dismissSchedules} works on every node. The other commands need a running
  * manager. Thread-safe.
  */
-public record TaskCommands(TaskManager manager, TaskReads reads) {
+public record TaskCommands(TaskStoreAccess access, CurrentMode mode, TaskReads reads) {
 
     /**
      * Cancels the task.
@@ -37,7 +37,7 @@ public record TaskCommands(TaskManager manager, TaskReads reads) {
 
     /** Returns the reason why a command cannot apply to this task, if the task is staged. */
     public Optional<String> explainUnreleased(String taskId) {
-        return manager.mode().explainUnreleased(taskId);
+        return mode.findRuntime().flatMap(runtime -> runtime.batches.parents().explainUnreleased(taskId));
     }
 
     /**
@@ -65,19 +65,19 @@ public record TaskCommands(TaskManager manager, TaskReads reads) {
      */
     public Optional<TaskRecord> dismiss(String taskId) {
         Optional<TaskRecord> dismissed = change(taskId, BulkChange.Action.DISMISS);
-        manager.mode().refreshFailures();
+        refreshFailures();
         return dismissed;
     }
 
     /** Dismisses the failures of all schedules of this name, and returns their number. */
     public int dismissSchedules(String task) {
-        return manager.mode().dismissSchedules(task);
+        return mode.get().dismissSchedules(task);
     }
 
     /** Deletes a finished task. Throws {@link IllegalStateException} with the remedy if the task must stay. */
     public void delete(TaskRecord task) {
         deletion().delete(task);
-        manager.mode().refreshFailures();
+        refreshFailures();
     }
 
     /** Returns a test for the tasks of this page that {@link #changeAll} would change. */
@@ -98,15 +98,15 @@ public record TaskCommands(TaskManager manager, TaskReads reads) {
         BulkChange.Result result = action == BulkChange.Action.DELETE
                 ? BulkChange.writeInChunks(page, System::nanoTime, deletion()::deleteAllowed)
                 : new BulkChange(
-                                manager.store(),
+                                access.store(),
                                 filter.and(allowedIn(page, action)),
                                 task -> apply(action, task),
                                 task -> action == BulkChange.Action.RETRY && task.batch() != null,
                                 (id, rule) -> write(action, id, rule),
-                                manager.mode()::onChanged)
+                                mode::onChanged)
                         .run(page, System::nanoTime);
         if (result.next() == null) {
-            manager.mode().refreshFailures();
+            refreshFailures();
         }
         return result;
     }
@@ -158,23 +158,29 @@ public record TaskCommands(TaskManager manager, TaskReads reads) {
 
     /** Stops all nodes from claiming tasks of this name. Running tasks continue. */
     public void pause(String task) {
-        manager.store().pause(task);
+        access.store().pause(task);
         refreshWaiting();
     }
 
     public void resume(String task) {
-        manager.store().resume(task);
-        manager.mode().runtime().claimLoop.announce(task);
+        access.store().resume(task);
+        mode.runtime().claimLoop.announce(task);
         refreshWaiting();
     }
 
     /** Makes the effect of an operator command visible in the status at once. */
     private void refreshWaiting() {
-        manager.mode().runtime().watch.backlog().refresh();
+        mode.runtime().watch.backlog().refresh();
+    }
+
+    /** Reads the unresolved failures again, so that the status shows the effect of a command at once. */
+    private void refreshFailures() {
+        mode.findRuntime().ifPresent(runtime -> runtime.watch.refreshFailures());
     }
 
     private TaskDeletion deletion() {
-        return new TaskDeletion(manager.store(), manager.batches(), manager.schedules(), reads::haltsKey);
+        return new TaskDeletion(
+                access.store(), mode.runtime().batches, mode.runtime().schedules.schedules(), reads::haltsKey);
     }
 
     /** Changes a stored task. Returns empty if the task does not exist or the action is illegal. */
@@ -187,14 +193,15 @@ public record TaskCommands(TaskManager manager, TaskReads reads) {
             }
         };
         Optional<TaskRecord> changed = write(action, taskId, rule).map(TaskChange::after);
-        changed.ifPresent(manager.mode()::onChanged);
+        changed.ifPresent(mode::onChanged);
         return changed;
     }
 
     private Optional<TaskChange> write(BulkChange.Action action, String taskId, UnaryOperator<TaskRecord> rule) {
-        return action == BulkChange.Action.RETRY
-                ? manager.mode().restart(taskId, rule)
-                : manager.store().change(taskId, rule);
+        // A running node also reopens the batch of a retried task.
+        return action == BulkChange.Action.RETRY && mode.get() instanceof DurableRuntime runtime
+                ? runtime.batches.restart(taskId, rule)
+                : access.store().change(taskId, rule);
     }
 
     private TaskRecord apply(BulkChange.Action action, TaskRecord task) {

@@ -2,23 +2,19 @@ package org.hatask.internal.durable;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.function.Supplier;
 import org.hatask.HaException;
-import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
-import org.hatask.internal.dispatch.TaskIds;
 import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.Schedules;
 import org.hatask.internal.durable.schedule.Timetable;
-import org.hatask.internal.durable.watch.FailureCache;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.WorkerSettings;
-import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.node.DurableWork;
+import org.hatask.internal.node.Engine;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
@@ -32,103 +28,84 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TaskManager implements EngineLifecycle, DurableWork, Supervised {
 
-    private final @Nullable Supplier<TaskStore> storeSupplier;
+    private final TaskStoreAccess access;
     private final Supplier<WorkerSettings> workerSettings;
     private final DurableDependencies dependencies;
-    private final TaskIds ids = new TaskIds();
+    private final CurrentMode mode;
     private final TaskReads reads;
     private final TaskCommands commands;
-
-    /** Outlives the runtime, so that a node whose engine has failed still reports the failures. */
-    final FailureCache failures = new FailureCache();
-
-    private final DurableMode idle = new DurableMode(this);
-    private volatile DurableMode mode = idle;
     private volatile Duration clockOffset = Duration.ZERO;
     private volatile @Nullable ManualRuntime manual;
 
     /**
      * Creates a manager that is not running yet.
      *
-     * @param storeSupplier returns the same store every time; not called while there is no durable task. Null without a task store
      * @param workerSettings called at the start, and only if there is a durable task
      */
     public TaskManager(
-            @Nullable Supplier<TaskStore> storeSupplier,
-            Supplier<WorkerSettings> workerSettings,
-            DurableDependencies dependencies) {
-        this.storeSupplier = storeSupplier;
+            TaskStoreAccess access, Supplier<WorkerSettings> workerSettings, DurableDependencies dependencies) {
+        this.access = access;
         this.workerSettings = workerSettings;
         this.dependencies = dependencies;
-        reads = new TaskReads(this, dependencies);
-        commands = new TaskCommands(this, reads);
+        mode = new CurrentMode(access, dependencies.callbacks());
+        reads = new TaskReads(access, mode, dependencies);
+        commands = new TaskCommands(access, mode, reads);
+    }
+
+    /** Creates the implementation of {@link org.hatask.HaTasks}. */
+    public DurableTasks newTasks(Engine engine) {
+        return new DurableTasks(engine, access, mode, reads, commands);
+    }
+
+    /** Creates the implementation of {@link org.hatask.HaSchedules}. */
+    public DurableSchedules newSchedules(DurableTasks tasks) {
+        return new DurableSchedules(tasks, access, mode);
     }
 
     /** Makes stored tasks and schedules run only through the returned object. Must be called before the start. */
     public ManualRuntime runManually() {
-        manual = new ManualRuntime(this, dependencies);
+        manual = new ManualRuntime(access, reads, commands, dependencies);
         return manual;
     }
 
     @Override
     public void start() {
-        if (mode.equals(idle)) {
-            mode = chooseMode();
-            mode.start();
+        if (mode.get().equals(mode.idle)) {
+            mode.set(chooseMode());
+            mode.get().start();
         }
     }
 
     private DurableMode chooseMode() {
-        declaredTasks().forEach(Timetable::checkDeclared);
+        dependencies.declaredTasks().forEach(Timetable::checkDeclared);
+        TaskRegistry registry = dependencies.registry().get();
         ManualRuntime test = manual;
         if (!hasStore()) {
-            new TaskStoreCheck(dependencies.storeAdvice()).checkWithoutStore(registry());
+            new TaskStoreCheck(dependencies.storeAdvice()).checkWithoutStore(registry);
             // A test runs each schedule itself.
-            return test != null || declaredTasks().isEmpty()
-                    ? idle
-                    : new SchedulesOnlyMode(
-                            this, dependencies, () -> Instant.now().plus(clockOffset));
+            return test != null || dependencies.declaredTasks().isEmpty()
+                    ? mode.idle
+                    : new SchedulesOnlyMode(dependencies, () -> Instant.now().plus(clockOffset));
         }
         // A test can also run a schedule that is switched off.
-        if (registry().all().stream()
-                .noneMatch(task ->
-                        task.isStored() || (test != null && task.schedule().isDeclared()))) {
-            return idle;
+        if (!hasTasks() && (test == null || !hasScheduledTasks())) {
+            return mode.idle;
         }
         return test != null
-                ? test.createMode(workerSettings.get())
-                : new DurableRuntime(this, dependencies, workerSettings.get());
-    }
-
-    Callbacks callbacks() {
-        return dependencies.callbacks();
-    }
-
-    DurableMode mode() {
-        return mode;
+                ? test.createMode(workerSettings.get(), mode.failures)
+                : new DurableRuntime(access, dependencies, workerSettings.get(), mode.failures);
     }
 
     @Override
     public @Nullable String check() {
-        return mode.check();
-    }
-
-    private TaskRegistry registry() {
-        return dependencies.registry().get();
-    }
-
-    /** Returns the tasks whose schedules this node declares. */
-    List<TaskDefinition> declaredTasks() {
-        return registry().all().stream()
-                .filter(task ->
-                        task.hasSchedule() && dependencies.isScheduleEnabled().test(task))
-                .toList();
+        return mode.get().check();
     }
 
     /** Sets the time of the schedules without a task store ahead of this node's clock. The test kit does this to move the clock. */
     public void setClockOffset(Duration offset) {
         clockOffset = offset;
-        mode.onClockMoved();
+        // Work may now be due.
+        mode.findRuntime().ifPresent(runtime -> runtime.jobs.wakeAll());
     }
 
     /**
@@ -136,7 +113,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      * there is nothing to store.
      */
     public boolean hasStoredSchedules() {
-        return mode.hasStoredSchedules();
+        return mode.get().hasStoredSchedules();
     }
 
     /**
@@ -145,13 +122,13 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      */
     @Override
     public void stop() {
-        mode.stop();
+        mode.get().stop();
     }
 
     /** Fails the futures that wait for results of durable tasks. The tasks stay stored. */
     @Override
     public void failResultWaits() {
-        mode.failResultWaits();
+        mode.findRuntime().ifPresent(runtime -> runtime.results.close());
     }
 
     /**
@@ -159,12 +136,12 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      */
     @Override
     public void onEngineFailure() {
-        mode.onEngineFailure();
+        mode.get().onEngineFailure();
     }
 
     @Override
     public boolean isRunning() {
-        return mode.isRunning();
+        return mode.findRuntime().isPresent();
     }
 
     /**
@@ -173,67 +150,48 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      */
     @Override
     public void finish() {
-        mode.finish();
+        mode.get().finish();
     }
 
     /** Finishes the claimed tasks and stops all threads. */
     @Override
     public void close() {
-        DurableMode last = mode;
-        if (last.isRunning()) {
-            mode = idle; // No caller may use the runtime any longer.
+        DurableMode last = mode.get();
+        if (last instanceof DurableRuntime) {
+            mode.set(mode.idle); // No caller may use the runtime any longer.
         }
         last.close();
     }
 
-    /** Returns false if {@code ha.task-store.type} is {@code none}. */
     @Override
     public boolean hasStore() {
-        return storeSupplier != null;
+        return access.hasStore();
     }
 
     TaskStore store() {
-        if (storeSupplier == null) {
-            throw new HaException(notRunningReason());
-        }
-        return storeSupplier.get();
-    }
-
-    /** Returns an id for a new task that is never repeated in the cluster. */
-    String nextId() {
-        return ids.next();
+        return access.store();
     }
 
     /** Reassigns the tasks of a process that has died, even if the process is still listed as a member. Does not block. */
     @Override
     public void onProcessDied(String incarnation) {
-        mode.onProcessDied(incarnation);
+        mode.get().onProcessDied(incarnation);
     }
 
     /** Returns a sentence that explains why the manager is not running. */
     public String notRunningReason() {
-        if (!hasStore()) {
-            return "This node has no durable tasks, because it has no task store. " + dependencies.storeAdvice();
-        }
-        return hasTasks()
-                ? "Durable task processing on this node has not started yet or has already stopped. At startup, use"
-                        + " tasks and schedules in an ApplicationRunner, and not in @PostConstruct."
-                : "This node has no durable tasks. Send the request to a node that has durable tasks.";
+        return access.notRunningReason();
     }
 
-    /** Returns whether this node has a durable task; true while its tasks are not known yet. */
     @Override
     public boolean hasTasks() {
-        try {
-            return registry().all().stream().anyMatch(TaskDefinition::isStored);
-        } catch (IllegalStateException e) {
-            return true;
-        }
+        return access.hasTasks();
     }
 
     /** Returns whether a task of this node is {@code @Scheduled}, with or without a task store. */
     public boolean hasScheduledTasks() {
-        return registry().all().stream().anyMatch(task -> task.schedule().isDeclared());
+        return dependencies.registry().get().all().stream()
+                .anyMatch(task -> task.schedule().isDeclared());
     }
 
     public TaskReads reads() {

@@ -36,12 +36,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TaskReads {
 
-    private final TaskManager manager;
+    private final TaskStoreAccess access;
+    private final CurrentMode mode;
     private final DurableDependencies dependencies;
     private final RequestQueue operatorReads = new RequestQueue();
 
-    TaskReads(TaskManager manager, DurableDependencies dependencies) {
-        this.manager = manager;
+    TaskReads(TaskStoreAccess access, CurrentMode mode, DurableDependencies dependencies) {
+        this.access = access;
+        this.mode = mode;
         this.dependencies = dependencies;
     }
 
@@ -52,31 +54,31 @@ public final class TaskReads {
 
     /** Returns the time of the store's clock. */
     public Instant now() {
-        return manager.store().now();
+        return access.store().now();
     }
 
     /** Returns the task with this id. */
     public Optional<TaskRecord> find(String taskId) {
-        return manager.store().find(List.of(taskId)).stream().findFirst();
+        return access.store().find(List.of(taskId)).stream().findFirst();
     }
 
     /** Returns whether the store has a row with this id, even if this node cannot read the row. */
     public boolean isStored(String taskId) {
-        return !manager.store().sizes(List.of(taskId)).isEmpty();
+        return !access.store().sizes(List.of(taskId)).isEmpty();
     }
 
     /** Returns the task of this name with this idempotency key. */
     public Optional<TaskRecord> find(String task, String idempotencyKey) {
-        return manager.store().find(task, idempotencyKey);
+        return access.store().find(task, idempotencyKey);
     }
 
     /** Returns the {@linkplain TaskRecord#summary summary} of the task with this id. */
     public Optional<TaskRecord> summary(String taskId) {
-        return manager.store().summaries(List.of(taskId)).stream().findFirst();
+        return access.store().summaries(List.of(taskId)).stream().findFirst();
     }
 
     public List<TaskRecord> list(TaskQuery query) {
-        return manager.store().list(query);
+        return access.store().list(query);
     }
 
     /** Finds up to {@code atMost} tasks, among the next {@value TaskPage#MAX_EXAMINED} that the filter's query lists. */
@@ -86,7 +88,7 @@ public final class TaskReads {
 
     /** Returns a loader for one request. */
     public TaskLoader newLoader() {
-        return new TaskLoader(manager.store());
+        return new TaskLoader(access.store());
     }
 
     /** Returns the name of the user whose authority the task carries. The record must not be a summary. */
@@ -99,12 +101,12 @@ public final class TaskReads {
 
     /** Returns the checkpoints and the progress of the tasks. */
     public JournalStore journal() {
-        return manager.store().journal();
+        return access.store().journal();
     }
 
     /** Returns whether the later tasks of this task's key wait until an operator retries or cancels the task. */
     public boolean haltsKey(TaskRecord task) {
-        return HaltedKeys.halts(task) && manager.limits().isOrdered(task.task());
+        return HaltedKeys.halts(task) && mode.runtime().limits.isOrdered(task.task());
     }
 
     /** Returns the reason why this node cannot {@linkplain DurableTasks#runAgain submit a copy} of the task, if there is one. */
@@ -127,48 +129,44 @@ public final class TaskReads {
     }
 
     public TaskCounts counts() {
-        return manager.store().counts();
+        return access.store().counts();
     }
 
     /** Counts the waiting tasks that have reached their due time, by name and without zeros. */
     public Map<String, Long> dueCounts() {
-        return BacklogMonitor.dueCounts(manager.store().waiting());
+        return BacklogMonitor.dueCounts(access.store().waiting());
     }
 
     /** Reads the figures of the last hour. */
     public ActivityHistory activity() {
-        return ActivityHistory.read(manager.store());
+        return ActivityHistory.read(access.store());
     }
 
     /** Returns the waiting tasks that no member of the cluster can execute, by name. */
     public List<UnrunnableTasks> unrunnable() {
-        return manager.mode()
-                .runtime()
-                .watch
-                .backlog()
-                .findUnrunnable(manager.store().waiting());
+        return mode.runtime().watch.backlog().findUnrunnable(access.store().waiting());
     }
 
     /** Returns the names whose due tasks waited for a slot in the last check, without reading the store. */
     public Set<String> waitingForSlots() {
-        return manager.mode().runtime().watch.standstills().waitingForSlots();
+        return mode.runtime().watch.standstills().waitingForSlots();
     }
 
     /** Returns which part of this node's slots for the name is taken, from 0 to 1, without reading the store. */
     public double load(String task, boolean hasBacklog) {
-        return manager.mode().runtime().claimLoop.load(task, hasBacklog);
+        return mode.runtime().claimLoop.load(task, hasBacklog);
     }
 
     /** Returns whether the task is due, but waits because it is suspected of crashing nodes. */
     public boolean waitsAsSuspect(TaskRecord task) {
         return task.nodeDeaths() > 0
                 && task.isDue(now())
-                && manager.mode().runtime().watch.standstills().waitsAsSuspect(task);
+                && mode.runtime().watch.standstills().waitsAsSuspect(task);
     }
 
     /** Returns the cached status of durable tasks; null if the manager is not running and no schedule has a problem. */
     public @Nullable DurableStatus status() {
-        return manager.mode().status();
+        return mode.get().status();
     }
 
     /** Returns the unresolved failures of the last refresh, without reading the store. */
@@ -179,18 +177,20 @@ public final class TaskReads {
 
     /** Returns the halted keys of the last refresh, without reading the store. */
     public List<HaltedKeys> haltedKeys() {
-        return manager.failures.haltedKeys();
+        return mode.failures.haltedKeys();
     }
 
     /** Returns how many outcomes on this node were dropped because their claim had ended. */
     public long supersededOutcomes() {
-        return manager.mode().supersededOutcomes();
+        return mode.findRuntime()
+                .map(runtime -> runtime.claimLoop.runner().supersededOutcomes())
+                .orElse(0L);
     }
 
     /** Returns the names of this node's durable tasks and of all waiting tasks. */
     public SortedSet<String> names() {
         SortedSet<String> names = new TreeSet<>();
-        manager.store().waiting().forEach(tasks -> names.add(tasks.task()));
+        access.store().waiting().forEach(tasks -> names.add(tasks.task()));
         names.addAll(ownNames());
         return names;
     }
@@ -211,7 +211,7 @@ public final class TaskReads {
 
     /** Returns the paused names, in alphabetical order. */
     public Set<String> paused() {
-        return new TreeSet<>(manager.store().paused());
+        return new TreeSet<>(access.store().paused());
     }
 
     private TaskRegistry registry() {

@@ -12,8 +12,9 @@
  *   <li>{@code ManualRuntime.TestMode} has a task store too, but runs a task only when a test asks for it.
  * </ul>
  *
- * <p>Before the start, and on a node that has nothing to run, the mode is a plain {@code DurableMode}, which runs nothing. If a behaviour
- * differs between the modes, add a method to that class.
+ * <p>The classes have no circle. From the top: {@code TaskManager} creates the modes and their users. The API, the commands and the reads use {@code
+ * CurrentMode}, which leads to the running mode, or acts without one. All of them get the store from {@code TaskStoreAccess}. So a
+ * submission flows from {@code DurableTasks} to the store, and then through {@code CurrentMode} to the wake-up of a node.
  */
 @NullMarked
 package org.hatask.internal.durable;

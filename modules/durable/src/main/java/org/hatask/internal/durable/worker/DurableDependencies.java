@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.worker;
 
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -66,6 +67,13 @@ public record DurableDependencies(
                 engine.cluster().events()::publish,
                 engine.isStandalone(),
                 storeAdvice);
+    }
+
+    /** Returns the tasks whose schedules this node declares. */
+    public List<TaskDefinition> declaredTasks() {
+        return registry.get().all().stream()
+                .filter(task -> task.hasSchedule() && isScheduleEnabled.test(task))
+                .toList();
     }
 
     /** Returns whether this node has a session with the coordination store. Does not block. */
