@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.hatask.Role;
 import org.hatask.internal.autoconfigure.properties.ElectionProperties.ElectionMode;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.election.StoreElection;
@@ -19,6 +18,7 @@ import org.hatask.internal.definition.TaskOverride;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.node.EngineSettings;
+import org.hatask.internal.node.Topology;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
@@ -86,15 +86,13 @@ public record HaProperties(
     public HaProperties {
         requireName("ha.cluster", cluster);
         require(
-                topology == Topology.CLUSTER
-                        || election.strategy() == null
-                        || election.strategy() == ElectionMode.MANUAL,
+                topology.allowsElection() || election.strategy() == null || election.strategy() == ElectionMode.MANUAL,
                 "ha.election.strategy",
                 election.strategy(),
                 "manual or left out with ha.topology=" + name(topology)
                         + ", because an operator chooses the master in this topology");
         require(
-                standby == Standby.WARM || topology == Topology.PRIMARY_BACKUP,
+                standby == Standby.WARM || topology.hasBackups(),
                 "ha.standby",
                 name(standby),
                 "left out unless ha.topology=primary-backup, the only topology with standby nodes");
@@ -139,6 +137,7 @@ public record HaProperties(
                 && context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false);
         return new EngineSettings(
                 standalone,
+                topology,
                 switch (strategy()) {
                     case LEADER_LATCH -> StoreElection.ElectionStrategy.OLDEST;
                     case LOWEST_NODE_ID -> StoreElection.ElectionStrategy.LOWEST_NODE_ID;
@@ -146,7 +145,6 @@ public record HaProperties(
                 },
                 election.effectiveWait(coordination.sessionTimeout()),
                 election.crashTakeover(),
-                topology == Topology.PRIMARY_BACKUP,
                 partitions(),
                 dispatch.retryShare(),
                 new ExecutorSettings(executor.threads(), executor.queueCapacity(), virtualThreads),
@@ -168,7 +166,7 @@ public record HaProperties(
         return new TaskDefinitionFactory(
                 environment::resolveRequiredPlaceholders,
                 defaults,
-                this::role,
+                role -> topology.executingRole(role, standalone),
                 new NamedProperties(this, environment)::task,
                 dispatch.balance(),
                 partitions());
@@ -204,7 +202,7 @@ public record HaProperties(
 
     /** Returns the number of partitions by group, or null with manual election, which has only one master. */
     public @Nullable Map<String, Integer> partitions() {
-        if (topology != Topology.CLUSTER || strategy() == ElectionMode.MANUAL) {
+        if (strategy() == ElectionMode.MANUAL) {
             return null;
         }
         Map<String, Integer> partitions = new HashMap<>();
@@ -231,38 +229,17 @@ public record HaProperties(
                 : node;
     }
 
-    /**
-     * Returns the effective role of a task. With primary-backup, the master executes every task except ALL tasks. A
-     * standalone node is always master and has no workers, so WORKER becomes ANY.
-     */
-    private Role role(Role declared) {
-        if (topology == Topology.PRIMARY_BACKUP && declared != Role.ALL) {
-            return Role.MASTER;
-        }
-        return standalone && declared == Role.WORKER ? Role.ANY : declared;
-    }
-
     /** Returns the configured election strategy, or the default of the topology. */
     public ElectionMode strategy() {
         ElectionMode configured = election.strategy();
         return configured != null
                 ? configured
-                : topology == Topology.CLUSTER ? ElectionMode.LEADER_LATCH : ElectionMode.MANUAL;
+                : topology.allowsElection() ? ElectionMode.LEADER_LATCH : ElectionMode.MANUAL;
     }
 
     /** Returns the spelling of a constant in configuration files. */
     public static String name(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    /** How roles are assigned to nodes. */
-    public enum Topology {
-        /** One elected master, all others workers; a new master is elected automatically. */
-        CLUSTER,
-        /** One master that the operator chooses, all others workers. */
-        MASTER_SLAVE,
-        /** An operator chooses one primary, which executes all tasks. The other nodes stand by. */
-        PRIMARY_BACKUP
     }
 
     /** How much of a backup node is started. */

@@ -1,7 +1,7 @@
 package org.hatask.internal.autoconfigure.startup;
 
 import org.hatask.internal.autoconfigure.properties.HaProperties.Standby;
-import org.hatask.internal.autoconfigure.properties.HaProperties.Topology;
+import org.hatask.internal.node.Topology;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.boot.context.properties.bind.BindException;
@@ -24,7 +24,9 @@ public final class OnColdStandby extends SpringBootCondition {
     public static boolean isConfigured(Environment environment) {
         Binder binder = Binder.get(environment);
         try {
-            return binder.bind("ha.topology", Topology.class).orElse(Topology.CLUSTER) == Topology.PRIMARY_BACKUP
+            return binder.bind("ha.topology", Topology.class)
+                            .orElse(Topology.CLUSTER)
+                            .hasBackups()
                     && binder.bind("ha.standby", Standby.class).orElse(Standby.WARM) == Standby.COLD;
         } catch (BindException e) {
             return false;

@@ -3,6 +3,7 @@ package org.hatask.internal.autoconfigure.web;
 import org.hatask.internal.actuator.report.HaReport;
 import org.hatask.internal.autoconfigure.properties.ElectionProperties.ElectionMode;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
+import org.hatask.internal.node.Topology;
 
 /** Describes the configured topology and election in sentences, for the operators who read {@code /actuator/ha}. */
 public final class Architectures {
@@ -10,8 +11,7 @@ public final class Architectures {
     private Architectures() {}
 
     public static HaReport.Architecture of(HaProperties properties) {
-        HaProperties.Topology topology = properties.topology();
-        boolean primaryBackup = topology == HaProperties.Topology.PRIMARY_BACKUP;
+        Topology topology = properties.topology();
         boolean manualElection = properties.strategy() == ElectionMode.MANUAL;
         String executes = switch (topology) {
             case CLUSTER ->
@@ -22,13 +22,13 @@ public final class Architectures {
         };
         String whenTheMasterFails = !manualElection
                 ? "another node is elected; calls of MASTER tasks wait meanwhile"
-                : primaryBackup
+                : topology.hasBackups()
                         ? "calls fail until the primary is back or an operator promotes a backup"
                         : "MASTER tasks fail until the master is back or an operator promotes another node; all "
                                 + "other tasks continue";
         return new HaReport.Architecture(
                 HaProperties.name(topology),
-                primaryBackup ? HaProperties.name(properties.standby()) : null,
+                topology.hasBackups() ? HaProperties.name(properties.standby()) : null,
                 HaProperties.name(properties.strategy()),
                 executes,
                 whenTheMasterFails);

@@ -95,7 +95,7 @@ public final class ClusterParts implements AutoCloseable {
                 new MastershipPublisher(),
                 transitionThread,
                 drainLimits);
-        readiness = new RoleReadiness(context, state, () -> !settings.onlyMasterAcceptsTraffic() || role.isActive());
+        readiness = new RoleReadiness(context, state, () -> !settings.topology().hasBackups() || role.isActive());
         state.addListener(readiness);
 
         membership = new StoreMembership(store, state, identity::socket);

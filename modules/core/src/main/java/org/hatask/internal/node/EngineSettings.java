@@ -13,17 +13,16 @@ import org.jspecify.annotations.Nullable;
  * The values of the properties {@code ha.*} that the engine uses.
  *
  * @param standalone whether this node is a cluster of its own ({@code ha.standalone=true})
- * @param onlyMasterAcceptsTraffic true in the primary-backup topology
  * @param partitions the number of partitions by group; null if the topology has no groups
  * @param generatedKey whether nodes that share a database use keys that their machines have generated
  * @param applicationPackages the packages whose classes may be deserialized
  */
 public record EngineSettings(
         boolean standalone,
+        Topology topology,
         StoreElection.ElectionStrategy election,
         Duration electionWait,
         boolean crashTakeover,
-        boolean onlyMasterAcceptsTraffic,
         @Nullable Map<String, Integer> partitions,
         double retryShare,
         ExecutorSettings executor,
