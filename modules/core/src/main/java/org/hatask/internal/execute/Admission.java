@@ -11,6 +11,8 @@ import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.text.Durations;
@@ -26,15 +28,37 @@ record Admission(
         BooleanSupplier isPaused) {
 
     /** Returns why this node must not start the attempt now, or null if the attempt may start. */
-    Outcome.@Nullable Refused refusal(RunningAttempt runningAttempt, boolean isStoredTask, long now) {
+    Outcome.@Nullable Refused refusal(RunningAttempt runningAttempt, long now) {
         Attempt attempt = runningAttempt.details();
         Node node = self.get();
+        Outcome.Refused refused = refusalOfNode(node, attempt.task(), runningAttempt.isDurable());
+        if (refused == null) {
+            refused = drains.refusal(node, runningAttempt, now);
+        }
+        if (refused == null && runningAttempt.isOverdue(now)) {
+            refused = new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
+        }
+        return refused != null
+                ? refused
+                : masterAdmission.refusal(attempt.task(), attempt.partition(), attempt.epoch(), node.id());
+    }
+
+    /** Returns whether this node would now start an attempt of a stored task. */
+    boolean admitsStored(TaskDefinition task, Partition partition) {
+        Node node = self.get();
+        long epoch = mastership.heldEpoch(partition);
+        return refusalOfNode(node, task, /* isStoredTask= */ true) == null
+                && drains.admitsStored(node, task, partition, epoch)
+                && masterAdmission.refusal(task, partition, epoch, node.id()) == null;
+    }
+
+    private Outcome.@Nullable Refused refusalOfNode(Node node, TaskDefinition task, boolean isStoredTask) {
         // An ALL task maintains local state, which a node also has while it takes no other work.
-        boolean isForAll = attempt.task().placement().role() == Role.ALL;
+        boolean isForAll = task.placement().role() == Role.ALL;
         if (!node.acceptsTasks() && !isForAll) {
             return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " does not accept tasks");
         }
-        Set<String> missingLabels = Labels.missing(attempt.task().placement().requires(), node);
+        Set<String> missingLabels = Labels.missing(task.placement().requires(), node);
         if (!missingLabels.isEmpty()) {
             return new Outcome.Refused(
                     Refusal.NOT_ACCEPTING, "node " + node.id() + " lacks " + Labels.describe(missingLabels));
@@ -46,19 +70,8 @@ record Admission(
                             + " is excluded from the cluster, because its task declarations conflict with those of other"
                             + " nodes; see its log");
         }
-        if (isStoredTask && isPaused.getAsBoolean()) {
-            return new Outcome.Refused(Refusal.DRAINING, "the context of node " + node.id() + " is paused");
-        }
-        Outcome.Refused drainRefusal = drains.refusal(node, runningAttempt, isStoredTask, now);
-        if (drainRefusal != null) {
-            return drainRefusal;
-        }
-        if (runningAttempt.isOverdue(now)) {
-            return new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
-        }
-        return attempt.task().placement().role() == Role.MASTER
-                ? masterAdmission.refusal(
-                        attempt.task().signature().beanName(), attempt.partition(), attempt.epoch(), node.id())
+        return isStoredTask && isPaused.getAsBoolean()
+                ? new Outcome.Refused(Refusal.DRAINING, "the context of node " + node.id() + " is paused")
                 : null;
     }
 

@@ -2,6 +2,7 @@ package org.hatask.internal.execute;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -336,32 +337,70 @@ public final class Drains {
         activeDrains.forEach(drain -> drain.done().complete(false));
     }
 
-    /**
-     * Returns why the attempt must not start, or null if the attempt may start.
-     *
-     * @param isStoredTask whether the attempt belongs to a durable task or a scheduled run
-     */
-    Outcome.@Nullable Refused refusal(Node self, RunningAttempt runningAttempt, boolean isStoredTask, long now) {
+    /** Returns why the attempt must not start, or null if the attempt may start. */
+    Outcome.@Nullable Refused refusal(Node self, RunningAttempt runningAttempt, long now) {
         Attempt attempt = runningAttempt.details();
-        if (closed) {
-            return new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " has stopped");
-        }
-        // A drained or stopping node may still serve requests from the state that an ALL task maintains.
-        if (attempt.task().placement().role() == Role.ALL) {
+        if (runningAttempt.isDurable()
+                ? admitsStored(self, attempt.task(), attempt.partition(), attempt.epoch())
+                : admitsCall(self, runningAttempt, now)) {
             return null;
         }
-        if (attempt.task().placement().role() == Role.MASTER) {
-            return masterAdmits(runningAttempt, isStoredTask, now)
-                    ? null
-                    : new Outcome.Refused(Refusal.NOT_MASTER, "node " + self.id() + " is handing over its mastership");
+        if (runningAttempt.isForMaster() && !closed) {
+            return new Outcome.Refused(Refusal.NOT_MASTER, "node " + self.id() + " is handing over its mastership");
         }
-        if (self.state() == NodeState.DRAINED
-                && !(isStoredTask ? awaitedTasks.contains(attempt.task().name()) : mayBeNestedHere(attempt))) {
-            return new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " was drained by an operator");
+        String reason = closed ? "has stopped" : shutdown != null ? "is stopping" : "was drained by an operator";
+        return new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " " + reason);
+    }
+
+    /** Returns whether a durable task or a scheduled run may start. */
+    boolean admitsStored(Node self, TaskDefinition task, Partition partition, long epoch) {
+        Role role = task.placement().role();
+        if (closed || role == Role.ALL) {
+            return !closed;
         }
-        return nodeAdmits(self, runningAttempt, isStoredTask, now)
-                ? null
-                : new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " is stopping");
+        boolean isAwaited = awaitedTasks.contains(task.name());
+        if (role != Role.MASTER) {
+            return (self.state() != NodeState.DRAINED || isAwaited)
+                    && (shutdown == null || servesAsLastNode(task, drain -> isAwaited && drain.isOpen()));
+        }
+        HandOver handOver = handOvers.get(partition);
+        if (handOver == null || handOver.epoch() != epoch) {
+            return shutdown == null || isAwaited;
+        }
+        Drain drain = handOver.drain();
+        boolean mayRestart =
+                Drain.isRestartable(task) && !handOver.stoppedEarly().contains(task.name());
+        return !isLeftToSuccessor(task.name())
+                && ((isAwaited && drain.isOpen()) || (mayRestart && hasSuccessor() && drain.isServing()));
+    }
+
+    private boolean admitsCall(Node self, RunningAttempt call, long now) {
+        Attempt attempt = call.details();
+        // A drained or stopping node may still serve requests from the state that an ALL task maintains.
+        if (closed || attempt.task().placement().role() == Role.ALL) {
+            return !closed;
+        }
+        if (!call.isForMaster()) {
+            // Web requests that a stopping node still serves may have no other node for their calls.
+            return (self.state() != NodeState.DRAINED || mayBeNestedHere(attempt))
+                    && (shutdown == null
+                            || attempt.callerNode().equals(self.id())
+                            || servesAsLastNode(attempt.task(), drain -> drain.admits(call, now)));
+        }
+        HandOver handOver = handOvers.get(attempt.partition());
+        if (handOver == null || handOver.epoch() != attempt.epoch()) {
+            return true;
+        }
+        Drain drain = handOver.drain();
+        // Without a successor, a refused call could only fail.
+        return !isLeftToSuccessor(attempt.task().name())
+                && (drain.admits(call, now) || (drain.isOpen() && isNeededAsLastMaster(attempt.partition())));
+    }
+
+    /** Returns whether no other node can execute the task, and the drain of this stopping node still allows it. */
+    private boolean servesAsLastNode(TaskDefinition task, Predicate<Drain> allows) {
+        Drain drain = nodeDrain;
+        return drain != null && !Objects.requireNonNull(shutdown).peers().canExecute(task) && allows.test(drain);
     }
 
     /**
@@ -372,53 +411,5 @@ public final class Drains {
         return runningAttempts.stream()
                 .anyMatch(runningAttempt -> runningAttempt.stopState().hasStarted()
                         && runningAttempt.details().depth() < call.depth());
-    }
-
-    /**
-     * Returns whether a {@code MASTER} attempt may start, according to the hand-over of its partition and the shutdown.
-     */
-    private boolean masterAdmits(RunningAttempt runningAttempt, boolean isStoredTask, long now) {
-        Attempt attempt = runningAttempt.details();
-        HandOver handOver = handOvers.get(attempt.partition());
-        // Without a hand-over, only a shutdown restricts attempts, and only those of stored tasks.
-        if (handOver == null || handOver.epoch() != attempt.epoch()) {
-            return !isStoredTask
-                    || shutdown == null
-                    || awaitedTasks.contains(attempt.task().name());
-        }
-        if (isLeftToSuccessor(attempt.task().name())) {
-            return false;
-        }
-        Drain drain = handOver.drain();
-        if (!isStoredTask) {
-            // Without a successor, a refused call could only fail.
-            return drain.admits(runningAttempt, now) || (drain.isOpen() && isNeededAsLastMaster(attempt.partition()));
-        }
-        return isAwaited(attempt.task(), drain)
-                || (Drain.isRestartable(attempt.task())
-                        && hasSuccessor()
-                        && drain.isServing()
-                        && !handOver.stoppedEarly().contains(attempt.task().name()));
-    }
-
-    /**
-     * Returns whether an attempt that is not a {@code MASTER} attempt may start. A stopping node accepts its own direct
-     * calls. Other attempts start only if no other node can execute the task and the drain allows them.
-     */
-    private boolean nodeAdmits(Node self, RunningAttempt runningAttempt, boolean isStoredTask, long now) {
-        Attempt attempt = runningAttempt.details();
-        Shutdown currentShutdown = shutdown;
-        Drain drain = nodeDrain;
-        // Web requests that this node still serves may have no other node for their calls.
-        if (currentShutdown == null || (!isStoredTask && attempt.callerNode().equals(self.id()))) {
-            return true;
-        }
-        return drain != null
-                && !currentShutdown.peers().canExecute(attempt.task())
-                && (isStoredTask ? isAwaited(attempt.task(), drain) : drain.admits(runningAttempt, now));
-    }
-
-    private boolean isAwaited(TaskDefinition task, Drain drain) {
-        return drain.isOpen() && awaitedTasks.contains(task.name());
     }
 }

@@ -1,9 +1,11 @@
 package org.hatask.internal.execute;
 
+import org.hatask.Role;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,14 +50,16 @@ public final class MasterAdmission {
     }
 
     /**
-     * Returns why an attempt must not start now, or null if the attempt may start.
+     * Returns why an attempt must not start now, or null if the attempt may start or is no {@code MASTER} attempt.
      *
-     * @param bean the name of the task's bean
      * @param partition the partition of the attempt
      * @param epoch the epoch for which the caller sent the attempt
      * @param nodeId the id of this node, for the message
      */
-    public Outcome.@Nullable Refused refusal(String bean, Partition partition, long epoch, String nodeId) {
+    public Outcome.@Nullable Refused refusal(TaskDefinition task, Partition partition, long epoch, String nodeId) {
+        if (task.placement().role() != Role.MASTER) {
+            return null;
+        }
         long heldEpoch = mastership.heldEpoch(partition);
         if (heldEpoch == 0) {
             return new Outcome.Refused(
@@ -71,6 +75,7 @@ public final class MasterAdmission {
             return new Outcome.Refused(
                     Refusal.NOT_MASTER, "node " + nodeId + " is being promoted or is handing over its mastership");
         }
+        String bean = task.signature().beanName();
         return beans.isStopped(bean)
                 ? new Outcome.Refused(
                         Refusal.NOT_MASTER, "the @MasterOnly bean '" + bean + "' is not started on node " + nodeId)

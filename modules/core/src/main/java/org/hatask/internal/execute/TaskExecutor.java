@@ -8,7 +8,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -17,13 +16,11 @@ import java.util.function.Supplier;
 import org.hatask.BatchResult;
 import org.hatask.internal.attempt.ArgumentSource;
 import org.hatask.internal.attempt.Attempt;
-import org.hatask.internal.attempt.CallKeys;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.RecentDurations;
 import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.attempt.TaskObserver;
-import org.hatask.internal.attempt.Trace;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
@@ -331,7 +328,7 @@ public final class TaskExecutor implements AutoCloseable {
         runningAttempt.onBetweenSteps(() -> drains.stopEarlyIfDraining(runningAttempt));
         attempts.add(runningAttempt);
         idleSleep.wake();
-        Outcome.Refused refused = admission.refusal(runningAttempt, runningAttempt.isDurable(), now);
+        Outcome.Refused refused = admission.refusal(runningAttempt, now);
         if (refused != null) {
             attempts.finishWithoutRunning(runningAttempt, refused);
         }
@@ -351,7 +348,7 @@ public final class TaskExecutor implements AutoCloseable {
     private void readAndRun(RunningAttempt runningAttempt) {
         long now = nanoTime.getAsLong();
         // Check admission again, because the state of the node may have changed while the attempt was queued.
-        Outcome.Refused refused = admission.refusal(runningAttempt, runningAttempt.isDurable(), now);
+        Outcome.Refused refused = admission.refusal(runningAttempt, now);
         if (refused == null && admission.hasWaitedTooLong(runningAttempt, now)) {
             refused = admission.overloadRefusal(runningAttempt);
         }
@@ -375,7 +372,7 @@ public final class TaskExecutor implements AutoCloseable {
         }
         // Check again, because deserialization may have taken a long time.
         now = nanoTime.getAsLong();
-        refused = admission.refusal(runningAttempt, runningAttempt.isDurable(), now);
+        refused = admission.refusal(runningAttempt, now);
         if (refused != null || runningAttempt.isCancelled()) {
             threadState.clear(runningAttempt);
             attempts.finishWithoutRunning(
@@ -436,26 +433,7 @@ public final class TaskExecutor implements AutoCloseable {
      * @param partition the partition of the attempt
      */
     public boolean admits(TaskDefinition task, Partition partition) {
-        long now = nanoTime.getAsLong();
-        long deadline = now + TimeUnit.MILLISECONDS.toNanos(Watchdog.WATCH_MILLIS);
-        Attempt probe = new Attempt(
-                task,
-                "",
-                1,
-                partition,
-                mastership.heldEpoch(partition),
-                task.stored().timeout(),
-                deadline,
-                /* inheritsDeadline= */ false,
-                self.get().id(),
-                "",
-                Trace.NONE,
-                0,
-                CallKeys.NONE,
-                null);
-        return admission.refusal(
-                        new RunningAttempt(probe, () -> new Object[0], mastership, nanoTime, null, now), true, now)
-                == null;
+        return admission.admitsStored(task, partition);
     }
 
     /** Sets whether durable tasks and scheduled runs are refused, because Spring has paused the application context. */

@@ -126,7 +126,7 @@ class DrainsTest {
                 null);
         RunningAttempt entry = new RunningAttempt(
                 attempt, () -> new Object[0], () -> 7, this::nanos, definition.isDurable() ? journal : null, nanos());
-        if (drains.refusal(self, entry, definition.isDurable(), nanos()) != null) {
+        if (drains.refusal(self, entry, nanos()) != null) {
             return false;
         }
         entry.tryStart(nanos());

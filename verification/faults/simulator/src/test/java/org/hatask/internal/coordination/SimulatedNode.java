@@ -12,6 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.hatask.HaTask;
+import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.CommandHandler.Command;
 import org.hatask.internal.cluster.MastershipListener;
@@ -31,7 +33,9 @@ import org.hatask.internal.coordination.groups.StoreGroups;
 import org.hatask.internal.coordination.membership.CrashWitnesses;
 import org.hatask.internal.coordination.membership.StoreMembership;
 import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.MasterAdmission;
+import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.lifecycle.CrashTakeover;
 import org.jspecify.annotations.Nullable;
 
@@ -247,10 +251,17 @@ public final class SimulatedNode implements MastershipListener {
         });
     }
 
+    private static final TaskDefinition MASTER_TASK = Tasks.of(Ledger.class, "book");
+
+    static class Ledger {
+        @HaTask(role = Role.MASTER)
+        public void book() {}
+    }
+
     /** Returns whether this node would start a MASTER task that was sent for the given epoch. */
     boolean admitsTask(long epoch) {
         long asked = mutation == Mutation.NO_EPOCH_CHECK ? heldEpoch() : epoch;
-        return masterTasks.refusal("tasks", Partition.CLUSTER, asked, node.id()) == null;
+        return masterTasks.refusal(MASTER_TASK, Partition.CLUSTER, asked, node.id()) == null;
     }
 
     void submit(CommandKind kind, String nodeId) {
