@@ -159,35 +159,36 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * Runs a remote or durable attempt. A durable attempt starts at once, because its worker has assigned a slot.
+     * Runs an attempt of a durable task or of a scheduled run. It starts at once, because its worker has assigned a slot.
      *
-     * @param journal stores the progress and checkpoints; null if the task is not durable
+     * @param journal stores the progress and checkpoints
      * @return completes with the outcome, never exceptionally
      */
-    public CompletableFuture<Outcome> submit(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
-        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        submit(attempt, arguments, journal, outcome::complete);
+    public CompletableFuture<Outcome> submitStored(Attempt attempt, ArgumentSource arguments, Journal journal) {
+        RunningAttempt runningAttempt = register(attempt, arguments, journal);
+        if (runningAttempt.outcome().isDone()) {
+            return runningAttempt.outcome();
+        }
+        CompletableFuture<Outcome> outcome = runningAttempt.outcome().copy();
+        if (inTestTransaction.getAsBoolean()) {
+            runningAttempt.borrowCallerThread();
+            execute(runningAttempt);
+        } else {
+            start(runningAttempt, threads.pool(attempt.task(), TaskPools.PoolKind.DURABLE, attempt.depth()));
+        }
         return outcome;
     }
 
-    /** Runs a remote or durable attempt, and passes the outcome to {@code onOutcome} on the thread that finishes the attempt. */
-    public void submit(
-            Attempt attempt, ArgumentSource arguments, @Nullable Journal journal, Consumer<Outcome> onOutcome) {
-        RunningAttempt runningAttempt = register(attempt, arguments, journal);
+    /** Runs an attempt that another node has called, and passes the outcome to {@code onOutcome} on the thread that finishes it. */
+    public void submitRemote(Attempt attempt, ArgumentSource arguments, Consumer<Outcome> onOutcome) {
+        RunningAttempt runningAttempt = register(attempt, arguments, null);
         if (runningAttempt.outcome().isDone()) {
             runningAttempt.outcome().thenAccept(onOutcome);
             return;
         }
-        if (journal != null && inTestTransaction.getAsBoolean()) {
-            runningAttempt.borrowCallerThread();
-            execute(runningAttempt);
-            runningAttempt.outcome().thenAccept(onOutcome);
-            return;
-        }
         String task = runningAttempt.task();
-        boolean usesRemoteSlot = journal == null && attempt.depth() == 0;
-        TaskPools.PoolKind source = journal == null ? TaskPools.PoolKind.REMOTE : TaskPools.PoolKind.DURABLE;
-        FairPool pool = threads.pool(attempt.task(), source, attempt.depth());
+        boolean usesRemoteSlot = attempt.depth() == 0;
+        FairPool pool = threads.pool(attempt.task(), TaskPools.PoolKind.REMOTE, attempt.depth());
         boolean light = settings.isLight(attempt.task()) && !runningAttempt.isOrderedCall();
         FairShares slots = light ? lightAttemptSlots : remoteAttemptSlots;
         // A method can block before it returns its future, so the many slots do not limit its queue.

@@ -117,7 +117,7 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
         // Attached before the start. Otherwise the link's thread would serialize the result of a fast task.
         running.whenComplete((outcome, error) -> responder.accept(toResponse(call, task, outcome, error)));
         try {
-            executor.submit(attempt, () -> codec.readArguments(task, body.arguments()), null, running::complete);
+            executor.submitRemote(attempt, () -> codec.readArguments(task, body.arguments()), running::complete);
         } catch (RuntimeException | Error e) {
             // The attempt may have started, so report an unknown outcome and not a refusal.
             running.completeExceptionally(e);

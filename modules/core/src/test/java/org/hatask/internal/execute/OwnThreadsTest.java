@@ -154,7 +154,7 @@ class OwnThreadsTest {
     }
 
     private CompletableFuture<Outcome> remote(String method) {
-        return executor.submit(attempt(method, 0), blocks, null);
+        return RemoteCalls.submit(executor, attempt(method, 0), blocks);
     }
 
     private void awaitRunningAndQueued(int running, int queued) {
@@ -171,7 +171,7 @@ class OwnThreadsTest {
         start(new ExecutorSettings(threads, null, virtual));
 
         for (int depth : new int[] {0, 1, 7}) {
-            executor.submit(attempt(method, depth), blocks, null);
+            RemoteCalls.submit(executor, attempt(method, depth), blocks);
             executor.submitLocal(attempt(method, depth), blocks);
         }
 
@@ -199,7 +199,7 @@ class OwnThreadsTest {
         remote("render");
         remote("render");
 
-        executor.submit(attempt("render", 0), blocks, Mockito.mock(Journal.class));
+        executor.submitStored(attempt("render", 0), blocks, Mockito.mock(Journal.class));
 
         awaitRunningAndQueued(3, 0);
     }
@@ -210,7 +210,7 @@ class OwnThreadsTest {
         Reports ofRunning = new Reports();
         Reports ofWaiting = new Reports();
         remote("render");
-        executor.submit(attempt("render", 0).observedBy(Trace.NONE, ofRunning), blocks, null);
+        RemoteCalls.submit(executor, attempt("render", 0).observedBy(Trace.NONE, ofRunning), blocks);
         awaitRunningAndQueued(2, 0);
         CompletableFuture<Outcome> waiting =
                 executor.submitLocal(attempt("render", 0).observedBy(Trace.NONE, ofWaiting), blocks);
@@ -260,14 +260,14 @@ class OwnThreadsTest {
         Reports ofPending = new Reports();
         Reports ofCompleted = new Reports();
 
-        executor.submit(
+        RemoteCalls.submit(
+                executor,
                 attempt("renderLater", 0).observedBy(Trace.NONE, ofPending),
-                BodyInvoker.running(CompletableFuture::new),
-                null);
-        CompletableFuture<Outcome> completed = executor.submit(
+                BodyInvoker.running(CompletableFuture::new));
+        CompletableFuture<Outcome> completed = RemoteCalls.submit(
+                executor,
                 attempt("renderLater", 0).observedBy(Trace.NONE, ofCompleted),
-                BodyInvoker.running(() -> CompletableFuture.completedFuture(null)),
-                null);
+                BodyInvoker.running(() -> CompletableFuture.completedFuture(null)));
 
         await().until(() -> ofPending.returns.get() == 1);
         assertThat(completed).succeedsWithin(LONG);
@@ -280,7 +280,7 @@ class OwnThreadsTest {
         CompletableFuture<Object> pending = new CompletableFuture<>();
 
         for (int i = 0; i < 20; i++) {
-            executor.submit(attempt("renderLater", 0), BodyInvoker.running(() -> pending), null);
+            RemoteCalls.submit(executor, attempt("renderLater", 0), BodyInvoker.running(() -> pending));
         }
 
         await().until(() -> pending.getNumberOfDependents() == 20);
@@ -316,7 +316,7 @@ class OwnThreadsTest {
         Attempt attempt = attempt(method, 0);
 
         int accepted = 0;
-        while (!executor.submit(attempt, blocks, null).isDone()) {
+        while (!RemoteCalls.submit(executor, attempt, blocks).isDone()) {
             accepted++;
         }
 

@@ -28,16 +28,13 @@ class TaskExecutorMastershipTest extends TaskExecutorFixture {
         executor.masterAdmission().open(4);
         CountDownLatch reading = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);
-        CompletableFuture<Outcome> outcome = executor.submit(
-                attempt("master", LONG, 4),
-                () -> {
-                    reading.countDown();
-                    while (goOn.getCount() > 0) {
-                        LockSupport.parkNanos(1_000_000);
-                    }
-                    return new Object[0];
-                },
-                null);
+        CompletableFuture<Outcome> outcome = RemoteCalls.submit(executor, attempt("master", LONG, 4), () -> {
+            reading.countDown();
+            while (goOn.getCount() > 0) {
+                LockSupport.parkNanos(1_000_000);
+            }
+            return new Object[0];
+        });
         reading.await();
 
         if (told) {
@@ -55,12 +52,14 @@ class TaskExecutorMastershipTest extends TaskExecutorFixture {
     @Test
     void aTaskOfTheMasterNeedsTheMastershipOfItsEpoch() {
         desk.leave.countDown();
-        assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0], null), Refusal.NOT_MASTER);
+        assertRefused(
+                RemoteCalls.submit(executor, attempt("master", LONG, 3), () -> new Object[0]), Refusal.NOT_MASTER);
 
         heldEpoch.set(4);
         executor.masterAdmission().open(4);
-        assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0], null), Refusal.STALE_EPOCH);
-        assertThat(executor.submit(attempt("master", LONG, 4), () -> new Object[0], null))
+        assertRefused(
+                RemoteCalls.submit(executor, attempt("master", LONG, 3), () -> new Object[0]), Refusal.STALE_EPOCH);
+        assertThat(RemoteCalls.submit(executor, attempt("master", LONG, 4), () -> new Object[0]))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Succeeded(4L));
     }
@@ -74,7 +73,8 @@ class TaskExecutorMastershipTest extends TaskExecutorFixture {
 
         declarationsConflict = true;
 
-        assertRefused(executor.submit(attempt("master", LONG, 4), () -> new Object[0], null), Refusal.NOT_ACCEPTING);
+        assertRefused(
+                RemoteCalls.submit(executor, attempt("master", LONG, 4), () -> new Object[0]), Refusal.NOT_ACCEPTING);
         assertThat(desk.entered.getCount()).isOne();
     }
 
@@ -82,9 +82,10 @@ class TaskExecutorMastershipTest extends TaskExecutorFixture {
     void theMastershipIsCheckedAgainWhenTheTaskLeavesTheQueue() throws InterruptedException {
         heldEpoch.set(4);
         executor.masterAdmission().open(4);
-        executor.submit(attempt("master", LONG, 4), () -> new Object[0], null);
+        RemoteCalls.submit(executor, attempt("master", LONG, 4), () -> new Object[0]);
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("master", LONG, 4), () -> new Object[0], null);
+        CompletableFuture<Outcome> waiting =
+                RemoteCalls.submit(executor, attempt("master", LONG, 4), () -> new Object[0]);
 
         heldEpoch.set(0);
         desk.leave.countDown();
@@ -96,7 +97,8 @@ class TaskExecutorMastershipTest extends TaskExecutorFixture {
     void theEndOfTheMastershipInterruptsItsTasksAndNoOthers() throws InterruptedException {
         heldEpoch.set(4);
         executor.masterAdmission().open(4);
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("master", LONG, 4), () -> new Object[0], null);
+        CompletableFuture<Outcome> outcome =
+                RemoteCalls.submit(executor, attempt("master", LONG, 4), () -> new Object[0]);
         desk.entered.await();
 
         heldEpoch.set(0);

@@ -61,7 +61,7 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
         try (TaskExecutor node = newExecutor(settings, invoker, TaskObserver.NONE)) {
             node.masterAdmission().open(1);
             int accepted = 0;
-            while (!node.submit(new Attempt(task, "t" + accepted, 1, 1, deadline, "n7"), arguments::join, null)
+            while (!RemoteCalls.submit(node, new Attempt(task, "t" + accepted, 1, 1, deadline, "n7"), arguments::join)
                     .isDone()) {
                 accepted++;
                 if (!holdsThread && accepted % 500 == 0) {
@@ -117,11 +117,11 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
 
     @Test
     void aFullQueueRefusesInsteadOfGrowing() throws InterruptedException {
-        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        CompletableFuture<Outcome> running = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
+        CompletableFuture<Outcome> waiting = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"b"});
 
-        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}, null), Refusal.BUSY);
+        assertRefused(RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"c"}), Refusal.BUSY);
 
         desk.leave.countDown();
         assertThat(running).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
@@ -130,12 +130,12 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
 
     @Test
     void aTaskWithFullThreadsAndAFullQueueDoesNotBlockOtherTasks() throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
+        CompletableFuture<Outcome> waiting = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"b"});
 
         for (int i = 0; i < 10; i++) {
-            assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
+            assertThat(RemoteCalls.submit(executor, attempt("context"), () -> new Object[0]))
                     .succeedsWithin(LONG)
                     .isInstanceOf(Outcome.Succeeded.class);
         }
@@ -145,11 +145,11 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
 
     @Test
     void aBusyRefusalContainsARetryDelay() throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
-        executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
+        RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"b"});
 
-        assertThat(executor.submit(attempt("hold"), () -> new Object[] {"c"}, null))
+        assertThat(RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"c"}))
                 .succeedsWithin(LONG)
                 .isInstanceOfSatisfying(
                         Outcome.Refused.class,
@@ -159,15 +159,15 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
     @Test
     void pendingFuturesAreLimitedAlthoughTheyHoldNoThread() {
         List<CompletableFuture<Outcome>> running = List.of(
-                executor.submit(attempt("later"), () -> new Object[0], null),
-                executor.submit(attempt("later"), () -> new Object[0], null));
+                RemoteCalls.submit(executor, attempt("later"), () -> new Object[0]),
+                RemoteCalls.submit(executor, attempt("later"), () -> new Object[0]));
         await().atMost(LONG).until(() -> desk.futures.size() == 2);
 
-        assertRefused(executor.submit(attempt("later"), () -> new Object[0], null), Refusal.BUSY);
+        assertRefused(RemoteCalls.submit(executor, attempt("later"), () -> new Object[0]), Refusal.BUSY);
 
         desk.futures.forEach(future -> future.complete("x"));
         assertThat(running).allSatisfy(outcome -> assertThat(outcome).succeedsWithin(LONG));
-        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
+        assertThat(RemoteCalls.submit(executor, attempt("context"), () -> new Object[0]))
                 .succeedsWithin(LONG)
                 .isInstanceOf(Outcome.Succeeded.class);
     }
@@ -175,7 +175,8 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
     @Test
     void aCallThatArrivesTooLateIsNotStarted() {
         assertRefused(
-                executor.submit(attempt("context", Duration.ZERO, 0), () -> new Object[0], null), Refusal.TOO_LATE);
+                RemoteCalls.submit(executor, attempt("context", Duration.ZERO, 0), () -> new Object[0]),
+                Refusal.TOO_LATE);
     }
 
     /** Lets one call run for this long while a second call with the given time waits, and returns the second outcome. */
@@ -244,17 +245,17 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
                     .join();
         }
 
-        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
+        assertThat(RemoteCalls.submit(executor, attempt("context"), () -> new Object[0]))
                 .succeedsWithin(LONG)
                 .isInstanceOf(Outcome.Succeeded.class);
     }
 
     @Test
     void aCallBehindAHangingCallIsRefusedBeforeItsDeadline() throws InterruptedException {
-        executor.submit(attempt("hold", LONG.multipliedBy(2), 0), () -> new Object[] {"a"}, null);
+        RemoteCalls.submit(executor, attempt("hold", LONG.multipliedBy(2), 0), () -> new Object[] {"a"});
         desk.entered.await();
         Attempt late = attempt("hold");
-        CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"}, null);
+        CompletableFuture<Outcome> waiting = RemoteCalls.submit(executor, late, () -> new Object[] {"b"});
 
         frozenNanos = late.deadlineNanos() - Duration.ofMillis(100).toNanos();
 
@@ -265,16 +266,16 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
 
     @Test
     void aCallThatWaitedTooLongInTheQueueIsNotStarted() throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
         Attempt late = attempt("hold", LONG.dividedBy(2), 0);
-        CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"}, null);
+        CompletableFuture<Outcome> waiting = RemoteCalls.submit(executor, late, () -> new Object[] {"b"});
         pass(LONG.dividedBy(2));
 
         // The caller receives the refusal before a thread becomes free.
         assertRefused(waiting, Refusal.TOO_LATE);
         assertThat(executor.queued()).isZero();
-        CompletableFuture<Outcome> next = executor.submit(attempt("hold"), () -> new Object[] {"c"}, null);
+        CompletableFuture<Outcome> next = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"c"});
 
         desk.leave.countDown();
 
@@ -284,12 +285,12 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
     @Test
     void anAttemptOfADurableTaskStartsWithoutWaitingInTheQueue() throws InterruptedException {
         Journal journal = Mockito.mock(Journal.class);
-        executor.submit(attempt("hold"), () -> new Object[] {"direct"}, null);
+        RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"direct"});
         desk.entered.await();
         CountDownLatch started = new CountDownLatch(3);
 
         for (int i = 0; i < 3; i++) {
-            executor.submit(
+            executor.submitStored(
                     attempt("hold"),
                     () -> {
                         started.countDown();

@@ -73,7 +73,7 @@ class TaskExecutorRunTest extends TaskExecutorFixture {
 
     private Outcome charge(boolean fails, Journal journal) {
         Mockito.when(journal.markSteps()).thenReturn(() -> {});
-        return executor.submit(attempt("charge"), () -> new Object[] {fails}, journal)
+        return executor.submitStored(attempt("charge"), () -> new Object[] {fails}, journal)
                 .join();
     }
 
@@ -114,7 +114,7 @@ class TaskExecutorRunTest extends TaskExecutorFixture {
 
     @Test
     void aTaskRunsWithItsContext() {
-        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
+        assertThat(RemoteCalls.submit(executor, attempt("context"), () -> new Object[0]))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Succeeded("bean.context t1#1 for n7 OptionalLong.empty"));
         assertThat(TaskContext.find()).isEmpty();
@@ -185,7 +185,7 @@ class TaskExecutorRunTest extends TaskExecutorFixture {
         Journal journal = mock();
         when(journal.scheduledTime()).thenThrow(new OutOfMemoryError("from the test"));
 
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("context"), () -> new Object[0], journal);
+        CompletableFuture<Outcome> outcome = executor.submitStored(attempt("context"), () -> new Object[0], journal);
 
         assertThat(outcome).succeedsWithin(LONG).isInstanceOf(Outcome.Unknown.class);
         assertThat(executor.inFlight()).isZero();
@@ -207,61 +207,49 @@ class TaskExecutorRunTest extends TaskExecutorFixture {
 
     @Test
     void aCallWithUnreadableArgumentsIsNotStarted() {
-        assertThat(executor.submit(
-                        attempt("hold"),
-                        () -> {
-                            throw new CodecException("argument 1 does not fit", new IllegalArgumentException());
-                        },
-                        null))
+        assertThat(RemoteCalls.submit(executor, attempt("hold"), () -> {
+                    throw new CodecException("argument 1 does not fit", new IllegalArgumentException());
+                }))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Refused(Refusal.BAD_ARGUMENTS, "argument 1 does not fit"));
-        assertThat(executor.submit(
-                        attempt("hold"),
-                        () -> {
-                            throw new NoClassDefFoundError("of the application");
-                        },
-                        null))
+        assertThat(RemoteCalls.submit(executor, attempt("hold"), () -> {
+                    throw new NoClassDefFoundError("of the application");
+                }))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Refused(
                         Refusal.BAD_ARGUMENTS,
                         "deserializing the arguments failed with java.lang.NoClassDefFoundError"));
 
         assertThat(executor.inFlight()).isZero();
-        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
+        assertThat(RemoteCalls.submit(executor, attempt("context"), () -> new Object[0]))
                 .succeedsWithin(LONG);
     }
 
     @Test
     void slowReadingOfArgumentsBlocksNoOtherTaskAndEndsOnCancellationOrTimeout() {
-        CompletableFuture<Outcome> slow = executor.submit(
-                attempt("hold"),
-                () -> {
-                    try {
-                        new CountDownLatch(1).await();
-                    } catch (InterruptedException e) {
-                        throw new IllegalStateException(e);
-                    }
-                    return new Object[0];
-                },
-                null);
+        CompletableFuture<Outcome> slow = RemoteCalls.submit(executor, attempt("hold"), () -> {
+            try {
+                new CountDownLatch(1).await();
+            } catch (InterruptedException e) {
+                throw new IllegalStateException(e);
+            }
+            return new Object[0];
+        });
 
-        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
+        assertThat(RemoteCalls.submit(executor, attempt("context"), () -> new Object[0]))
                 .succeedsWithin(LONG);
         assertThat(slow).isNotDone();
         executor.attempts().cancel("t1", 1, "test");
 
         assertThat(slow).succeedsWithin(LONG).isInstanceOf(Outcome.Cancelled.class);
         assertThat(desk.entered.getCount()).isOne();
-        assertThat(executor.submit(
-                        attempt("hold"),
-                        () -> {
-                            pass(LONG);
-                            while (!Thread.currentThread().isInterrupted()) {
-                                LockSupport.park();
-                            }
-                            throw new IllegalStateException("interrupted");
-                        },
-                        null))
+        assertThat(RemoteCalls.submit(executor, attempt("hold"), () -> {
+                    pass(LONG);
+                    while (!Thread.currentThread().isInterrupted()) {
+                        LockSupport.park();
+                    }
+                    throw new IllegalStateException("interrupted");
+                }))
                 .succeedsWithin(LONG)
                 .isInstanceOfSatisfying(
                         Outcome.Refused.class,
@@ -272,12 +260,12 @@ class TaskExecutorRunTest extends TaskExecutorFixture {
     void aNodeThatTakesNoTasksRefusesThem() {
         self = aNode("n1", "i1").at(self.uri()).acceptsTasks(false).build();
 
-        assertRefused(executor.submit(attempt("context"), () -> new Object[0], null), Refusal.NOT_ACCEPTING);
+        assertRefused(RemoteCalls.submit(executor, attempt("context"), () -> new Object[0]), Refusal.NOT_ACCEPTING);
     }
 
     @Test
     void runningCallsAreListedOldestFirst() throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
 
         List<RunningAttempts.AttemptSummary> running = executor.attempts().oldest(10);
@@ -291,7 +279,7 @@ class TaskExecutorRunTest extends TaskExecutorFixture {
         Attempt own =
                 new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, System.nanoTime() + LONG.toNanos(), "n1");
         local(own, () -> "x").join();
-        executor.submit(attempt("context"), () -> new Object[0], null).join();
+        RemoteCalls.submit(executor, attempt("context"), () -> new Object[0]).join();
         local(own, () -> {
                     throw new IllegalStateException("x");
                 })
@@ -340,7 +328,7 @@ class TaskExecutorRunTest extends TaskExecutorFixture {
 
     @Test
     void forAnObserverAnAttemptEndsWithTheFutureThatItReturns() {
-        executor.submit(attempt("later"), () -> new Object[0], null);
+        RemoteCalls.submit(executor, attempt("later"), () -> new Object[0]);
         await().until(() -> !desk.futures.isEmpty());
         assertThat(recorder.events).containsExactly("begun REMOTE on ha-task-");
 

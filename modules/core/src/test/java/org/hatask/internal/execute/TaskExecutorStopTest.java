@@ -53,7 +53,8 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
                 loss.run();
                 throw new IOException("the connection is closed");
             };
-            assertInterrupted(executor.submit(attempt("ship", LONG, 4), () -> new Object[0], journalThatRunsSteps()));
+            assertInterrupted(
+                    executor.submitStored(attempt("ship", LONG, 4), () -> new Object[0], journalThatRunsSteps()));
             assertThat(desk.thrownByStep).isInstanceOf(Error.class).hasCauseInstanceOf(IOException.class);
             assertThat(desk.interrupted)
                     .as("a flag that could break a rollback")
@@ -70,7 +71,7 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
             executor.attempts().interrupt("t1", 1, "the lease ended");
             throw new OutOfMemoryError("from the test");
         };
-        executor.submit(attempt("ship", LONG, 4), () -> new Object[0], journalThatRunsSteps())
+        executor.submitStored(attempt("ship", LONG, 4), () -> new Object[0], journalThatRunsSteps())
                 .join();
         assertThat(desk.thrownByStep).isInstanceOf(OutOfMemoryError.class);
 
@@ -78,7 +79,7 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
             pass(LONG);
             desk.leave.await();
         };
-        executor.submit(attempt("ship", LONG, 4), () -> new Object[0], journalThatRunsSteps())
+        executor.submitStored(attempt("ship", LONG, 4), () -> new Object[0], journalThatRunsSteps())
                 .join();
         assertThat(desk.thrownByStep).isInstanceOf(InterruptedException.class);
     }
@@ -97,7 +98,7 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
     @Test
     @ExtendWith(OutputCaptureExtension.class)
     void theLogNamesADurableTaskThatIsInterrupted(CapturedOutput output) throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"}, Mockito.mock(Journal.class));
+        executor.submitStored(attempt("hold"), () -> new Object[] {"a"}, Mockito.mock(Journal.class));
         desk.entered.await();
 
         executor.attempts().interrupt("t1", 1, "the lease ended");
@@ -107,7 +108,7 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
 
     @Test
     void aCallerThatGivesUpInterruptsTheTask() throws InterruptedException {
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        CompletableFuture<Outcome> outcome = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
 
         executor.attempts().cancel("t1", 1, "test");
@@ -118,10 +119,10 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
 
     @Test
     void theRunningCallsOfADepartedCallerAreInterruptedAndItsQueuedCallsAreRefused() throws InterruptedException {
-        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        CompletableFuture<Outcome> running = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
         Attempt other = new Attempt(Tasks.of(Desk.class, "hold"), "t2", 1, 0, System.nanoTime() + LONG.toNanos(), "n7");
-        CompletableFuture<Outcome> waiting = executor.submit(other, () -> new Object[] {"b"}, null);
+        CompletableFuture<Outcome> waiting = RemoteCalls.submit(executor, other, () -> new Object[] {"b"});
 
         executor.attempts()
                 .stopForDepartedCaller(attempt -> attempt.callerNode().equals("n8"));
@@ -286,7 +287,7 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
         when(journal.transactions()).thenReturn(transactions);
         CompletableFuture<String> closed = new CompletableFuture<>();
 
-        CompletableFuture<Outcome> outcome = executor.submit(
+        CompletableFuture<Outcome> outcome = executor.submitStored(
                 attempt("context"),
                 BodyInvoker.running(() -> {
                     TaskContext.current().closeOnStop(() -> closed.complete("closed"));
@@ -344,9 +345,9 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
 
     @Test
     void aDrainingNodeFinishesRunningCallsAndRefusesQueuedAndNewCalls() throws InterruptedException {
-        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        CompletableFuture<Outcome> running = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
+        CompletableFuture<Outcome> waiting = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"b"});
 
         Drains.DrainPeers peers = new Drains.DrainPeers() {
             @Override
@@ -373,7 +374,7 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
                 executor.drains().shutDown("n1", new Drains.DrainLimits(LONG, LONG), peers);
 
         assertThat(drained).isNotDone();
-        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}, null), Refusal.DRAINING);
+        assertRefused(RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"c"}), Refusal.DRAINING);
         desk.leave.countDown();
         assertThat(running).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
         assertRefused(waiting, Refusal.DRAINING);
@@ -382,9 +383,9 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
 
     @Test
     void closingInterruptsRunningCallsAndRefusesQueuedCalls() throws InterruptedException {
-        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        CompletableFuture<Outcome> running = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
+        CompletableFuture<Outcome> waiting = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"b"});
 
         executor.close();
 
@@ -417,10 +418,10 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
             for (int i = 0; i < 60; i++) {
                 Object[] number = {i};
                 long deadline = System.nanoTime() + LONG.toNanos();
-                outcomes.add(closing.submit(
+                outcomes.add(RemoteCalls.submit(
+                        closing,
                         new Attempt(COUNTED.get(i % COUNTED.size()), "t" + i, 1, 0, deadline, "n7"),
-                        () -> number,
-                        null));
+                        () -> number));
             }
             // Vary the timing in each round.
             await().pollDelay(Duration.ZERO)

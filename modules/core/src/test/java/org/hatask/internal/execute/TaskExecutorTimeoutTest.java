@@ -32,7 +32,7 @@ class TaskExecutorTimeoutTest extends TaskExecutorFixture {
         Thread watchdog = watchdogThread();
         await().until(() -> Stream.of(watchdog.getStackTrace())
                 .anyMatch(frame -> frame.getMethodName().equals("timedWait")));
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        CompletableFuture<Outcome> outcome = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
 
         pass(LONG);
@@ -42,7 +42,7 @@ class TaskExecutorTimeoutTest extends TaskExecutorFixture {
 
     @Test
     void theWatchdogSurvivesAnError() throws InterruptedException {
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        CompletableFuture<Outcome> outcome = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
         watchdogErrors.set(2);
         await().until(() -> watchdogErrors.get() <= 0);
@@ -54,7 +54,7 @@ class TaskExecutorTimeoutTest extends TaskExecutorFixture {
 
     @Test
     void anOverdueTaskIsInterruptedAndItsOutcomeUnknown() throws InterruptedException {
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
+        CompletableFuture<Outcome> outcome = RemoteCalls.submit(executor, attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
 
         pass(LONG);

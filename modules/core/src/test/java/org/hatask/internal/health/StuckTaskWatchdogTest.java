@@ -22,6 +22,7 @@ import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.MasterAdmission;
+import org.hatask.internal.execute.RemoteCalls;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.Tasks;
@@ -105,7 +106,8 @@ class StuckTaskWatchdogTest {
 
     private CompletableFuture<Outcome> submit(String method) {
         TaskDefinition task = Tasks.of(SampleTasks.class, method);
-        return executor.submit(
+        return RemoteCalls.submit(
+                executor,
                 new Attempt(
                         task,
                         method + "-1",
@@ -113,8 +115,7 @@ class StuckTaskWatchdogTest {
                         0,
                         nanos.get() + task.direct().timeout().toNanos(),
                         "n7"),
-                () -> new Object[0],
-                null);
+                () -> new Object[0]);
     }
 
     private CompletableFuture<Outcome> begin(String method) {

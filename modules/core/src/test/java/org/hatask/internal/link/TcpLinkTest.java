@@ -137,13 +137,13 @@ class TcpLinkTest {
         });
         doAnswer(submit -> {
                     Thread task = new Thread(
-                            () -> submit.<Consumer<Outcome>>getArgument(3).accept(failed), "the task's thread");
+                            () -> submit.<Consumer<Outcome>>getArgument(2).accept(failed), "the task's thread");
                     task.start();
                     task.join();
                     return null;
                 })
                 .when(b.tasks.executor)
-                .submit(any(), any(), any(), any());
+                .submitRemote(any(), any(), any());
 
         assertThat(call(caller(new TestTasks()), b.node(), "x")).asString().contains("the task's thread");
     }
@@ -156,9 +156,9 @@ class TcpLinkTest {
         TestNode b = keep(TestNode.start("b", TestNode.withLongConnectTimeout(heartbeat, 120)));
         LinkTransport a = caller(new TestTasks(), settings);
         CompletableFuture<Outcome> response = new CompletableFuture<>();
-        doAnswer(submit -> response.thenAccept(submit.<Consumer<Outcome>>getArgument(3)))
+        doAnswer(submit -> response.thenAccept(submit.<Consumer<Outcome>>getArgument(2)))
                 .when(b.tasks.executor)
-                .submit(any(), any(), any(), any());
+                .submitRemote(any(), any(), any());
 
         CompletableFuture<Void> busy = start(a, b.node(), "x").thenRun(() -> {
             assertThat(Thread.currentThread().getName()).startsWith("ha-link-io");

@@ -71,10 +71,10 @@ final class TestTasks {
                     return behaviours
                             .get(attempt.task().name())
                             .apply(attempt, (String) arguments.get()[0])
-                            .thenAccept(call.<Consumer<Outcome>>getArgument(3));
+                            .thenAccept(call.<Consumer<Outcome>>getArgument(2));
                 })
                 .when(executor)
-                .submit(any(), any(), any(), any());
+                .submitRemote(any(), any(), any());
         doAnswer(call -> cancelled.add(call.getArgument(0) + "#" + call.getArgument(1)))
                 .when(attempts)
                 .cancel(anyString(), anyInt(), anyString());

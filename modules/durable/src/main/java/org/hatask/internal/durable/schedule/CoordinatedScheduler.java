@@ -237,7 +237,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 "",
                 Trace.NONE);
         RunJournal journal = new RunJournal(planned, dependencies.storeAdvice());
-        return new OwnAttempt(attempt, journal, dependencies.executor().submit(attempt, () -> new Object[0], journal));
+        return new OwnAttempt(
+                attempt, journal, dependencies.executor().submitStored(attempt, () -> new Object[0], journal));
     }
 
     private static String runId(TaskDefinition task, Instant planned) {

@@ -212,7 +212,7 @@ public final class AttemptRunner {
                 claimed, changeWriter, store.journal(), claimChecks, codec, rules, failuresAfterCommit);
         CompletableFuture<Outcome> outcome;
         try {
-            outcome = executor.submit(attempt, () -> readArguments(task, record), journal);
+            outcome = executor.submitStored(attempt, () -> readArguments(task, record), journal);
         } catch (RuntimeException | Error e) {
             log.error(
                     "Task {} could not be submitted to the executor. The task returns to the task store to run later",
