@@ -7,7 +7,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.CallCounts;
 import org.hatask.internal.attempt.Outcome;
@@ -367,35 +365,21 @@ public final class NodeHealth implements NodeHealthGate {
     /** Decides which sick nodes get no calls and which slow ones are avoided, and notifies the listener of all changes. */
     private synchronized void excludeAndPublish() {
         List<ExclusionCandidate> living = new ArrayList<>();
-        List<ExclusionCandidate> withSlowNodes = new ArrayList<>();
-        List<Slowness> slow = new ArrayList<>();
         for (Node node : view.get().members()) {
             NodeBreaker breaker = breakers.get(node.incarnation());
             if (breaker != null && node.canReceiveTasks() && !breaker.isUnreachable()) {
-                boolean isSick = breaker.isSick();
-                Long slowSince = slowNodes.slowSince(node);
-                living.add(new ExclusionCandidate(node.incarnation(), isSick, breaker.sickSince()));
-                // The sick nodes come first, so that a slow node never makes a sick one get calls again.
-                withSlowNodes.add(new ExclusionCandidate(
-                        node.incarnation(),
-                        isSick || slowSince != null,
-                        isSick || slowSince == null ? Long.MIN_VALUE : slowSince));
-                Stream.ofNullable(slowness(node)).forEach(slow::add);
+                Long sickSince = breaker.isSick() ? Long.valueOf(breaker.sickSince()) : null;
+                living.add(new ExclusionCandidate(
+                        node.incarnation(), sickSince, slowNodes.slowSince(node), slowness(node)));
             }
         }
         ExclusionDecision decision = ExclusionGuard.decide(living, settings.maxExcluded());
         breakers.forEach((incarnation, breaker) ->
                 breaker.setExcluded(decision.excluded().contains(incarnation)));
-        Set<String> slowNodesToAvoid = new HashSet<>(
-                ExclusionGuard.decide(withSlowNodes, settings.maxExcluded()).excluded());
-        // The circuit breaker of a sick node decides alone, because that node must get its probes.
-        slowNodesToAvoid.removeAll(decision.excluded());
-        avoided = slowNodesToAvoid;
-        boolean mostAreSlow = 2 * slow.size() > living.size() && slow.stream().anyMatch(Slowness::isReported);
-        if ((decision.panic() || mostAreSlow) != panic) {
+        avoided = decision.avoided();
+        if (decision.panic() != panic) {
             panic = !panic;
-            int sick = (int) living.stream().filter(ExclusionCandidate::sick).count();
-            listener.panicChanged(panic, Math.max(sick, slow.size()), living.size());
+            listener.panicChanged(panic, decision.badNodes(), living.size());
         }
         breakers.values().forEach(this::publish);
     }

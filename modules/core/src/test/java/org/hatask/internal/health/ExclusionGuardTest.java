@@ -40,7 +40,7 @@ class ExclusionGuardTest {
             int nodes, int sick, int maxExcluded, int excluded, boolean panic) {
         List<ExclusionCandidate> living = new ArrayList<>();
         for (int i = 0; i < nodes; i++) {
-            living.add(new ExclusionCandidate("n" + i, i < sick, 100 - i));
+            living.add(new ExclusionCandidate("n" + i, i < sick ? Long.valueOf(100 - i) : null, null, null));
         }
 
         ExclusionGuard.ExclusionDecision verdict = ExclusionGuard.decide(living, maxExcluded);
@@ -52,11 +52,11 @@ class ExclusionGuardTest {
     @Test
     void theNodeThatBecameSickFirstIsExcludedFirst() {
         List<ExclusionCandidate> living = List.of(
-                new ExclusionCandidate("late", true, 9),
-                new ExclusionCandidate("early", true, 5),
-                new ExclusionCandidate("a", false, 0),
-                new ExclusionCandidate("b", false, 0),
-                new ExclusionCandidate("c", false, 0));
+                new ExclusionCandidate("late", 9L, null, null),
+                new ExclusionCandidate("early", 5L, null, null),
+                new ExclusionCandidate("a", null, null, null),
+                new ExclusionCandidate("b", null, null, null),
+                new ExclusionCandidate("c", null, null, null));
 
         assertThat(ExclusionGuard.decide(living, 20).excluded()).containsExactly("early");
     }
