@@ -58,7 +58,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof JdbcTaskStore store) {
-            clock.attach(store::setClockOffset);
+            clock.attach(store.testControls()::setClockOffset);
             return wrap(store, TaskStore.class);
         } else if (bean instanceof TaskManager manager) {
             clock.attach(manager::setClockOffset);

@@ -65,7 +65,7 @@ public final class TestTasks {
     void reset() {
         setTime(Instant.now());
         if (runtime.store() instanceof JdbcTaskStore store) {
-            store.deleteAll();
+            store.testControls().deleteAll();
             runtime.reset();
         }
     }
@@ -169,7 +169,7 @@ public final class TestTasks {
     private void setTime(Instant time) {
         now = StoredTimes.normalize(time);
         if (runtime.store() instanceof JdbcTaskStore store) {
-            store.stopClockAt(now);
+            store.testControls().stopClockAt(now);
         }
     }
 

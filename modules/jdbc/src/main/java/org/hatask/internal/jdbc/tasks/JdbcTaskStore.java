@@ -52,7 +52,6 @@ import org.hatask.internal.jdbc.claim.ClaimDispatcher;
 import org.hatask.internal.jdbc.claim.LaneMaintenance;
 import org.hatask.internal.jdbc.rows.DatabaseClock;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
-import org.hatask.internal.jdbc.rows.StoreTime;
 import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.statements.CleanupWatch;
 import org.hatask.internal.jdbc.statements.ControlTable;
@@ -254,27 +253,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         return connections.time().now(clock);
     }
 
-    /** Sets the time of the store ahead of the clock of the database. The test kit does this on all nodes to move the clock. */
-    public void setClockOffset(Duration offset) {
-        connections.setTime(new StoreTime(offset, null));
-    }
-
-    /** Stops the clock of the store at this time, for a test. */
-    public void stopClockAt(Instant time) {
-        connections.setTime(new StoreTime(Duration.ZERO, StoredTimes.normalize(time)));
-    }
-
-    /** Deletes the tasks, schedules, batches and limits of this cluster, for a test. The workers stay registered. */
-    public void deleteAll() {
-        // The schedules and batches come first, because a job that is still running can submit their tasks.
-        deleteRows("schedules", "batches", "tasks", "history", "keys", "checkpoints", "progress");
-        deleteRows("lanes", "signals", "rates", "control");
-    }
-
-    private void deleteRows(String... tables) {
-        for (String table : tables) {
-            connections.update("DELETE FROM {" + table + "} WHERE cluster = {cluster}", Map.of());
-        }
+    public TestControls testControls() {
+        return new TestControls(connections);
     }
 
     /** Reads the clock as short work, because all connections for requests may wait for a transaction that needs the time. */
@@ -711,8 +691,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     public void close() {
         if (connections.settings().temporary()) {
             try {
-                reserved.deleteAll();
-                reserved.deleteRows("keyLocks", "workers", "activity", "secrets");
+                reserved.testControls().deleteCluster();
             } catch (TaskStoreException e) {
                 log.info(
                         "The rows of the test's cluster '{}' stay in the database: {}",

@@ -324,7 +324,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         List<TaskRecord> started = new ArrayList<>();
 
         for (int i = 1; i <= 40; i++) {
-            store.setClockOffset(Duration.ofSeconds(6L * i));
+            store.testControls().setClockOffset(Duration.ofSeconds(6L * i));
             started.addAll(store.claim(new ClaimRequest(
                     any.holder(), any.tasks(), Set.of(), 10, false, any.limits(), store.now(), Integer.MAX_VALUE)));
         }
@@ -743,7 +743,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         assertThat(store.runMaintenance()).isFalse();
         assertThat(runNext(rate)).containsExactly(lost);
 
-        store.setClockOffset(Duration.ofHours(2));
+        store.testControls().setClockOffset(Duration.ofHours(2));
         store.runMaintenance();
         for (String table : List.of("ha_task_lane", "ha_task_signal", "ha_task_rate")) {
             assertThat(jdbc.queryForList("SELECT * FROM " + table)).as(table).isEmpty();

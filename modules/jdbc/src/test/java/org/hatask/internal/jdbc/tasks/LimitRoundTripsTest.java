@@ -85,7 +85,7 @@ class LimitRoundTripsTest {
             proxy.delay(Duration.ofMillis(10));
             long lowest = Long.MAX_VALUE;
             for (int i = 0; i < CLAIMS; i++) {
-                store.setClockOffset(Duration.ofHours(2 * i));
+                store.testControls().setClockOffset(Duration.ofHours(2 * i));
                 long before = proxy.roundTrips();
                 List<TaskRecord> claimed = store.claim(request);
                 lowest = Math.min(lowest, proxy.roundTrips() - before);
