@@ -25,7 +25,7 @@
       <groupId>org.hatask</groupId>
       <artifactId>ha-spring-boot-autoconfigure</artifactId>
       <exclusions>
-        <!-- ha-core declares the version for Spring Boot 3.5. The dependency below provides the version for Spring Boot 4. -->
+        <!-- ha-core declares the version for Spring Boot 3.5. The starter below provides the version for Spring Boot 4. -->
         <exclusion>
           <groupId>org.springframework.cloud</groupId>
           <artifactId>spring-cloud-loadbalancer</artifactId>
@@ -33,13 +33,26 @@
       </exclusions>
     </dependency>
 
-    <!--
-      Not its starter, whose BouncyCastle and caches would change the application. Excluding them would also remove them from an
-      application that gets that starter through a library. And SpringCloudUse takes those jars as signs of use.
-    -->
+    <!-- BouncyCastle and the caches would change the application. The application's own dependency on this starter wins. -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
-      <artifactId>spring-cloud-loadbalancer</artifactId>
+      <artifactId>spring-cloud-starter-loadbalancer</artifactId>
+      <exclusions>
+        <!-- If this jar is present, the application has declared Spring Cloud itself; see SpringCloudUse. -->
+        <exclusion>
+          <groupId>org.springframework.cloud</groupId>
+          <artifactId>spring-cloud-starter</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-cache</artifactId>
+        </exclusion>
+        <!-- If this jar is present, the application has declared the load balancer itself; see SpringCloudUse. -->
+        <exclusion>
+          <groupId>com.stoyanr</groupId>
+          <artifactId>evictor</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <!-- Missing in Resilience4j's BOM. -->

@@ -24,7 +24,7 @@ enum Neighbour {
     AWS_S3(on("4.0.10").web().actuator().aws("s3", "4.0.2")),
     EUREKA(springCloud("starter-netflix-eureka-client")
             .web()
-            .set("eureka.client.register-with-eureka=false", "eureka.client.fetch-registry=false")),
+            .set("eureka.client.register-with-eureka=false", "eureka.client.fetch-registry=${registry:false}")),
     LOAD_BALANCER(springCloud("starter-loadbalancer").web()),
     CONFIG(springCloud("starter-config").web().set("spring.cloud.config.import-check.enabled=false")),
     OPEN_FEIGN(springCloud("starter-openfeign").web().add("io.github.openfeign:feign-hc5")),

@@ -2,6 +2,7 @@ package org.hatask.neighbours;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.neighbours.Neighbour.EUREKA;
 import static org.hatask.neighbours.Neighbour.GATEWAY_MVC;
 import static org.hatask.neighbours.Neighbour.GATEWAY_WEBFLUX;
 import static org.hatask.neighbours.Neighbour.OPEN_FEIGN;
@@ -9,6 +10,7 @@ import static org.hatask.neighbours.Neighbour.OPEN_FEIGN;
 import com.example.neighbour.Application;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,6 +48,12 @@ class NeighboursTest {
 
     private static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
     private static final String SHOP = "--spring.cloud.discovery.client.simple.instances.shop[0].uri=${stub}";
+    private static final String EUREKA_REGISTRY = """
+            {"applications": {"versions__delta": "1", "apps__hashcode": "UP_1_", "application": [{"name": "SHOP", "instance": [{
+              "instanceId": "1", "app": "SHOP", "vipAddress": "shop", "hostName": "127.0.0.1", "ipAddr": "127.0.0.1", "status": "UP",
+              "port": {"$": %d, "@enabled": "true"}, "securePort": {"$": 443, "@enabled": "false"},
+              "dataCenterInfo": {"@class": "com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo", "name": "MyOwn"}}]}]}}
+            """;
     private static final TestHttp HTTP = new TestHttp();
 
     private static TestingServer zooKeeper;
@@ -59,15 +67,28 @@ class NeighboursTest {
                 "127.0.0.1 localhost " + InetAddress.getLocalHost().getHostName());
         zooKeeper = TestZooKeeper.start(2000);
         stub = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-        stub.createContext("/", exchange -> {
-            // The answer shows which HTTP library the client has chosen.
-            byte[] answer = ("the stub answers " + exchange.getRequestHeaders().getFirst("User-Agent")).getBytes(UTF_8);
-            exchange.getResponseHeaders().set("Content-Type", "text/plain");
-            exchange.sendResponseHeaders(200, answer.length);
-            exchange.getResponseBody().write(answer);
-            exchange.close();
-        });
+        // The answer shows which HTTP library the client has chosen.
+        stub.createContext(
+                "/",
+                exchange -> answer(
+                        exchange,
+                        "text/plain",
+                        "the stub answers " + exchange.getRequestHeaders().getFirst("User-Agent")));
+        stub.createContext(
+                "/eureka",
+                exchange -> answer(
+                        exchange,
+                        "application/json",
+                        EUREKA_REGISTRY.formatted(stub.getAddress().getPort())));
         stub.start();
+    }
+
+    private static void answer(HttpExchange exchange, String type, String text) throws IOException {
+        byte[] body = text.getBytes(UTF_8);
+        exchange.getResponseHeaders().set("Content-Type", type);
+        exchange.sendResponseHeaders(200, body.length);
+        exchange.getResponseBody().write(body);
+        exchange.close();
     }
 
     @AfterAll
@@ -139,6 +160,22 @@ class NeighboursTest {
     void theGatewayForMvcAndALoadBalancedClientFindAServiceByItsName() throws Exception {
         assertThat(describe(GATEWAY_MVC, true, SHOP, "--route=lb://shop", "--spring.profiles.active=balanced-template"))
                 .anyMatch(fact -> fact.startsWith("route: the stub answers"))
+                .anyMatch(fact -> fact.startsWith("restTemplate: the stub answers"));
+    }
+
+    /** Eureka's starter brings that of the load balancer, so the exclusions of our starter apply to it. */
+    @Test
+    void aLoadBalancedClientWorksIfOnlyADiscoveryLibraryBringsTheLoadBalancersStarter() throws Exception {
+        assertThat(ClassPaths.read(EUREKA, false).toString()).contains("evictor");
+        assertThat(ClassPaths.read(EUREKA, true).toString()).doesNotContain("evictor");
+
+        assertThat(describe(
+                        EUREKA,
+                        true,
+                        "--eureka.client.should-enforce-fetch-registry-at-init=true",
+                        "--registry=true",
+                        "--eureka.client.service-url.defaultZone=${stub}/eureka/",
+                        "--spring.profiles.active=balanced-template"))
                 .anyMatch(fact -> fact.startsWith("restTemplate: the stub answers"));
     }
 
