@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.hatask.TaskContext;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.RecentDurations;
 import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
@@ -27,10 +28,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Holds the attempts that are queued or running on this node, stops them, and describes them for reports. Thread-safe. */
+/**
+ * Holds the attempts that are queued or running on this node, stops them, and describes them for reports. Also keeps the durations of
+ * the recent successes. Thread-safe.
+ */
 public final class RunningAttempts {
 
     private static final Logger log = LoggerFactory.getLogger(RunningAttempts.class);
+    private static final int DURATIONS_KEPT = 64;
 
     private static final Comparator<RunningAttempt> OLDEST_FIRST =
             (a, b) -> Long.signum(a.acceptedNanos() - b.acceptedNanos());
@@ -42,9 +47,10 @@ public final class RunningAttempts {
 
     private final LogThrottle<String> stackThrottle = new LogThrottle<>(Duration.ofSeconds(10));
     private final LogThrottle<String> reportThrottle = new LogThrottle<>(Duration.ofMinutes(10));
+    private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final LongSupplier nanoTime;
 
-    RunningAttempts(LongSupplier nanoTime) {
+    public RunningAttempts(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
@@ -77,6 +83,24 @@ public final class RunningAttempts {
             return rest.isEmpty() ? null : rest;
         });
         runningAttempt.complete(outcome);
+    }
+
+    void recordSuccess(String taskName, long tookNanos) {
+        durations
+                .computeIfAbsent(taskName, name -> new RecentDurations(DURATIONS_KEPT))
+                .add(tookNanos);
+    }
+
+    /** Returns the median duration of the task's recent successful attempts on this node, or null if there are none. */
+    public @Nullable Duration usualDuration(String taskName) {
+        RecentDurations recentDurations = durations.get(taskName);
+        return recentDurations == null ? null : recentDurations.percentile(50);
+    }
+
+    /** Returns how often the task has succeeded on this node. */
+    public long successCount(String taskName) {
+        RecentDurations recentDurations = durations.get(taskName);
+        return recentDurations == null ? 0 : recentDurations.count();
     }
 
     void finishWithoutRunning(RunningAttempt runningAttempt, Outcome outcome) {

@@ -18,7 +18,6 @@ import org.hatask.internal.attempt.ArgumentSource;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.Outcome;
-import org.hatask.internal.attempt.RecentDurations;
 import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Mastership;
@@ -55,7 +54,6 @@ import org.slf4j.LoggerFactory;
 public final class TaskExecutor implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskExecutor.class);
-    private static final int DURATIONS_KEPT = 64;
 
     /** The shortest pause of a caller after a full queue. The caller lengthens its pauses while all nodes stay busy. */
     static final Duration PAUSE_WHEN_BUSY = Duration.ofMillis(10);
@@ -96,7 +94,6 @@ public final class TaskExecutor implements AutoCloseable {
     /** For each task, how many local attempts still run although their callers have stopped waiting. */
     private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashMap<>();
 
-    private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final WaitLimit waitLimit = new WaitLimit();
     private volatile boolean paused;
 
@@ -128,6 +125,7 @@ public final class TaskExecutor implements AutoCloseable {
             Supplier<Node> self,
             TaskInvoker invoker,
             LongSupplier nanoTime,
+            RunningAttempts attempts,
             TaskObserver observer,
             CallerContext callerContext,
             ArgumentChanges argumentChanges,
@@ -152,7 +150,7 @@ public final class TaskExecutor implements AutoCloseable {
         this.remoteAttemptSlots = new FairShares(settings.remoteSlots(/* light= */ false));
         this.lightAttemptSlots = new FairShares(settings.remoteSlots(/* light= */ true));
         this.threads = new TaskPools(settings);
-        this.attempts = new RunningAttempts(nanoTime);
+        this.attempts = attempts;
         this.drains = new Drains(attempts.all(), nanoTime, idleSleep);
         this.admission = new Admission(self, mastership, masterAdmission, drains, waitLimit, this::isPaused);
         this.watchdog = new Watchdog(attempts, admission, drains, threads, nanoTime, idleSleep);
@@ -408,9 +406,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     private void finish(RunningAttempt runningAttempt, Outcome outcome, long tookNanos) {
         if (outcome instanceof Outcome.Succeeded) {
-            durations
-                    .computeIfAbsent(runningAttempt.task(), name -> new RecentDurations(DURATIONS_KEPT))
-                    .add(tookNanos);
+            attempts.recordSuccess(runningAttempt.task(), tookNanos);
         }
         Attempt attempt = runningAttempt.details();
         // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
@@ -482,18 +478,6 @@ public final class TaskExecutor implements AutoCloseable {
     public void stopMasterTasks(Partition partition, long epoch) {
         drains.removeHandOver(partition, epoch);
         attempts.stopMasterTasks(partition, epoch);
-    }
-
-    /** Returns the median duration of the task's recent successful attempts on this node, or null if there are none. */
-    public @Nullable Duration usualDuration(String taskName) {
-        RecentDurations recentDurations = durations.get(taskName);
-        return recentDurations == null ? null : recentDurations.percentile(50);
-    }
-
-    /** Returns how often the task has succeeded on this node. */
-    public long successCount(String taskName) {
-        RecentDurations recentDurations = durations.get(taskName);
-        return recentDurations == null ? 0 : recentDurations.count();
     }
 
     public int inFlight() {

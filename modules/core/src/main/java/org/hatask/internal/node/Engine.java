@@ -29,6 +29,7 @@ import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.dispatch.ValueCopier;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Callbacks;
+import org.hatask.internal.execute.RunningAttempts;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.pool.CallbackThreads;
@@ -138,15 +139,17 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         submissionCheck = new SubmissionCheck(beans, registrar.proxies(), callers.context());
         TaskObserver observer = newObserver();
         callbacks = new Callbacks(callbackThreads, registrar.proxies().classLoader(), callers.context(), observer);
-        callCounter = newCallCounter();
+        RunningAttempts attempts = new RunningAttempts(System::nanoTime);
+        callCounter = new CallCounter(settings.failureDetection().window(), attempts::openCalls, System.nanoTime());
         health = newHealth();
         // Links in memory load no certificates, because these may not exist where tests run.
         linkPort = network == null ? new LinkPort(settings, cluster.identity, context) : null;
         verdict = new Verdict(cluster.state()::view, health, System::nanoTime);
-        RunHealth runHealth = newRunHealth();
+        RunHealth runHealth = new RunHealth(
+                verdict, new MasterTaskWatch(attempts::usualDuration), new TaskCounter(System.nanoTime()), callCounter);
 
         // The executor starts a thread, so the actions that the application can make fail come first.
-        executor = newExecutor(observer, tests, runHealth);
+        executor = newExecutor(attempts, observer, tests, runHealth);
         loads = new NodeLoads(this::self, executor::inFlight, settings.link().heartbeatInterval(), System::nanoTime);
         memoryPort = network == null ? null : new MemoryPort(network);
         transport = newTransport(linkPort != null ? linkPort.connector() : Objects.requireNonNull(memoryPort));
@@ -194,17 +197,6 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return TaskObserver.of(observers);
     }
 
-    /** The executor needs {@link RunHealth}, and {@link MasterTaskWatch} needs the executor, so the lambda reads the field later. */
-    private RunHealth newRunHealth() {
-        MasterTaskWatch masterTasks = new MasterTaskWatch(task -> executor.usualDuration(task));
-        return new RunHealth(verdict, masterTasks, new TaskCounter(System.nanoTime()), callCounter);
-    }
-
-    private CallCounter newCallCounter() {
-        return new CallCounter(
-                settings.failureDetection().window(), () -> executor.attempts().openCalls(), System.nanoTime());
-    }
-
     /**
      * A late node may be dead, which its heartbeats show only after seconds, so it comes after a slow node. It may also have paused only
      * for a moment, so it keeps the calls that follow a key.
@@ -216,7 +208,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 (task, node) -> task.placement().takesAnyNode() && transport.isLate(node));
     }
 
-    private TaskExecutor newExecutor(TaskObserver observer, TestSupport tests, RunHealth runHealth) {
+    private TaskExecutor newExecutor(
+            RunningAttempts attempts, TaskObserver observer, TestSupport tests, RunHealth runHealth) {
         ArgumentChanges changes = new ArgumentChanges(codec, System::nanoTime);
         return new TaskExecutor(
                 settings.executor(),
@@ -224,6 +217,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 this::self,
                 invoker,
                 System::nanoTime,
+                attempts,
                 observer,
                 callers.context(),
                 changes,
@@ -233,7 +227,10 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 runHealth);
     }
 
-    /** Keeps the nodes' circuit breakers in the application's registry if there is one. */
+    /**
+     * Keeps the nodes' circuit breakers in the application's registry if there is one. The lambdas read their fields later, because no
+     * order avoids this circle: the health needs the links, which feed the executor, whose outcomes count for the health.
+     */
     private NodeHealth newHealth() {
         CircuitBreakerRegistry registry =
                 context.getBeanProvider(CircuitBreakerRegistry.class).getIfUnique(CircuitBreakerRegistry::ofDefaults);

@@ -40,6 +40,7 @@ import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.RecordingObserver;
+import org.hatask.internal.execute.RunningAttempts;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.Tasks;
@@ -101,6 +102,7 @@ class DispatcherTest {
                 new TaskInvoker(
                         new TaskProxies(new StaticListableBeanFactory(Map.of("bean", desk))), CallerContext.NONE),
                 System::nanoTime,
+                new RunningAttempts(System::nanoTime),
                 TaskObserver.NONE,
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),

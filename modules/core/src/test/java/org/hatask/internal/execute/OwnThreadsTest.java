@@ -115,6 +115,7 @@ class OwnThreadsTest {
                 () -> self,
                 BodyInvoker.of(new StaticListableBeanFactory()),
                 nanos::get,
+                new RunningAttempts(nanos::get),
                 new RecordingObserver(),
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),

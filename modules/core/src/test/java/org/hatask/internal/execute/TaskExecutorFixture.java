@@ -152,6 +152,7 @@ abstract class TaskExecutorFixture {
                 () -> self,
                 invoker,
                 this::nanoTime,
+                new RunningAttempts(this::nanoTime),
                 observer,
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),

@@ -304,6 +304,7 @@ class TaskExecutorRunTest extends TaskExecutorFixture {
                 () -> self,
                 BodyInvoker.of(beans),
                 nanos::get,
+                new RunningAttempts(nanos::get),
                 recorder,
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),

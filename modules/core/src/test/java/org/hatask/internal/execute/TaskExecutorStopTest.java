@@ -407,6 +407,7 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
                     () -> self,
                     new TaskInvoker(new TaskProxies(bean), CallerContext.NONE),
                     System::nanoTime,
+                    new RunningAttempts(System::nanoTime),
                     TaskObserver.NONE,
                     CallerContext.NONE,
                     new ArgumentChanges(null, () -> 0),

@@ -23,6 +23,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.RemoteCalls;
+import org.hatask.internal.execute.RunningAttempts;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.Tasks;
@@ -89,6 +90,7 @@ class StuckTaskWatchdogTest {
                 () -> self,
                 new TaskInvoker(new TaskProxies(beans), CallerContext.NONE),
                 nanos::get,
+                new RunningAttempts(nanos::get),
                 TaskObserver.NONE,
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),

@@ -39,6 +39,7 @@ import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.BodyInvoker;
 import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.MasterAdmission;
+import org.hatask.internal.execute.RunningAttempts;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.execute.pool.ExecutorSettings;
@@ -91,6 +92,7 @@ class MasterRoleTest {
             () -> self,
             BodyInvoker.of(new StaticListableBeanFactory()),
             System::nanoTime,
+            new RunningAttempts(System::nanoTime),
             TaskObserver.NONE,
             CallerContext.NONE,
             new ArgumentChanges(null, () -> 0),

@@ -13,6 +13,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.MasterAdmission;
+import org.hatask.internal.execute.RunningAttempts;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.Tasks;
@@ -73,6 +74,7 @@ final class SmallNode {
                 () -> self,
                 new TaskInvoker(new TaskProxies(beans), CallerContext.NONE),
                 System::nanoTime,
+                new RunningAttempts(System::nanoTime),
                 TaskObserver.NONE,
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),

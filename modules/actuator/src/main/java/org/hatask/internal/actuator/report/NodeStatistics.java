@@ -85,7 +85,7 @@ public record NodeStatistics(
         List<HaReport.BlockedCallsInfo> blocked = new ArrayList<>();
         for (TaskDefinition task : registry.all()) {
             TaskStatistics.Snapshot calls = dispatcher.statistics(task);
-            long executed = executor.successCount(task.name());
+            long executed = executor.attempts().successCount(task.name());
             if (calls.calls() > 0 || executed > 0) {
                 tasks.put(
                         task.name(),
@@ -97,7 +97,7 @@ public record NodeStatistics(
                                 millis(calls.p50()),
                                 millis(calls.p99()),
                                 executed,
-                                millis(executor.usualDuration(task.name()))));
+                                millis(executor.attempts().usualDuration(task.name()))));
             }
             TaskStatistics.BlockedCalls waiting = calls.blocked();
             if (waiting != null) {
