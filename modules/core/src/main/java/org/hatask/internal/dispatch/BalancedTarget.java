@@ -40,7 +40,11 @@ record BalancedTarget(Call call, CallEnvironment environment) implements Target 
 
     @Override
     public @Nullable Node choose(List<Node> nodes) {
-        return environment.chooser().choose(call.task(), call.key(), nodes).orElse(null);
+        return environment
+                .routing()
+                .chooser()
+                .choose(call.task(), call.key(), nodes)
+                .orElse(null);
     }
 
     /**
@@ -49,8 +53,8 @@ record BalancedTarget(Call call, CallEnvironment environment) implements Target 
      */
     @Override
     public long endOfWait(ClusterView view, long sinceNanos) {
-        long wait = environment.electionWait().toNanos();
-        Long lastStopNanos = environment.lastStop().get();
+        long wait = environment.waits().electionWait().toNanos();
+        Long lastStopNanos = environment.waits().lastStop().get();
         if (lastStopNanos == null
                 || call.task().placement().role() == Role.MASTER
                 || view.self().state() == NodeState.DRAINING) {

@@ -79,10 +79,10 @@ final class CallReporter {
         if (finished != null) {
             running = null;
             finished.permit().complete(outcome, now);
-            environment.verdict().recordCall(node, call.task(), outcome, now - finished.sinceNanos());
+            environment.routing().verdict().recordCall(node, call.task(), outcome, now - finished.sinceNanos());
             // After the health is updated, so that the next call avoids a node that this outcome has excluded.
             finished.freePlace(outcome, now);
-            environment.missingMasters().onOutcome(finished.attempt(), outcome);
+            environment.waits().missingMasters().onOutcome(finished.attempt(), outcome);
             finished.observer().finished(outcome, now - finished.sinceNanos());
         }
     }

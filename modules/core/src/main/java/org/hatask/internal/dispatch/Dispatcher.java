@@ -15,8 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.NoNodeAvailableException;
@@ -27,7 +25,6 @@ import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.attempt.TaskObserver.CallObserver;
-import org.hatask.internal.balance.NodeChooser;
 import org.hatask.internal.balance.NodeLoads;
 import org.hatask.internal.balance.Rendezvous;
 import org.hatask.internal.balance.RoleRouter;
@@ -43,7 +40,6 @@ import org.hatask.internal.execute.OpenCalls;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.execute.pool.WaitLimit;
-import org.hatask.internal.health.Verdict;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
@@ -66,7 +62,6 @@ public final class Dispatcher implements AutoCloseable {
     private final TaskExecutor executor;
     private final LinkTransport transport;
     private final NodeLoads loads;
-    private final RetryBudget budget;
     private final Callbacks callbacks;
     private final ValueCopier copier;
     private final TaskObserver observer;
@@ -88,12 +83,6 @@ public final class Dispatcher implements AutoCloseable {
     private volatile boolean stopped;
 
     /**
-     * When a member was last seen stopping, or null. Calls then wait longer for a node, because the member may be
-     * restarting.
-     */
-    private volatile @Nullable Long lastMemberStopNanos;
-
-    /**
      * Counts the unfinished calls. {@link #awaitCalls} replaces the counter, so that later calls are not waited for.
      */
     private volatile AtomicInteger unfinishedCalls = new AtomicInteger();
@@ -105,11 +94,7 @@ public final class Dispatcher implements AutoCloseable {
     private record TaskCallState(RetryPolicy retry, TaskStatistics statistics) {}
 
     /**
-     * @param verdict decides which nodes are healthy
-     * @param manualPromotion whether only an operator appoints the master, so that there are no elections
      * @param loads counts this node's attempts on other nodes
-     * @param budget limits the number of retries
-     * @param electionWait how long a call waits for a node that can accept the call
      * @param callbacks runs the later actions of asynchronous calls, and the callbacks on their futures
      * @param observer is notified of every call
      * @param copier copies the arguments and results of local attempts
@@ -118,12 +103,9 @@ public final class Dispatcher implements AutoCloseable {
             ClusterState cluster,
             TaskExecutor executor,
             LinkTransport transport,
-            NodeChooser chooser,
-            Verdict verdict,
-            boolean manualPromotion,
+            Routing routing,
+            WaitRules waitRules,
             NodeLoads loads,
-            RetryBudget budget,
-            Duration electionWait,
             Callbacks callbacks,
             TaskObserver observer,
             ValueCopier copier) {
@@ -131,36 +113,20 @@ public final class Dispatcher implements AutoCloseable {
         this.executor = executor;
         this.transport = transport;
         this.loads = loads;
-        this.budget = budget;
         this.callbacks = callbacks;
         this.copier = copier;
         this.observer = observer;
         this.idPrefix = cluster.view().self().incarnation() + "-";
-        Predicate<Node> hasTerminated = node -> !isSelf(node) && transport.isGone(node);
-        cluster.addListener((before, after) -> {
-            if (Stream.concat(before.members().stream(), after.members().stream())
-                    .anyMatch(node -> node.state() == NodeState.DRAINING)) {
-                lastMemberStopNanos = System.nanoTime();
-            }
-        });
-        LabelledNodeWatch labelledNodes = new LabelledNodeWatch(electionWait, System::nanoTime);
-        cluster.addListener((before, after) -> labelledNodes.update(after));
-        CallQueues queues = new CallQueues(verdict.breakers(), System::nanoTime);
+        CallQueues queues = new CallQueues(routing.verdict().breakers(), System::nanoTime);
         cluster.addListener((before, after) -> queues.forgetDepartedNodes(after));
         this.environment = new CallEnvironment(
                 cluster::view,
-                chooser,
-                verdict,
-                manualPromotion ? MasterWaitPolicy.manual(hasTerminated) : MasterWaitPolicy.ELECTED,
-                new MissingMasters(electionWait),
+                routing,
+                waitRules,
                 () -> stopped,
-                electionWait,
-                () -> lastMemberStopNanos,
-                labelledNodes::expectsNode,
                 transport::isLeaving,
                 transport::hasCrashed,
                 System::nanoTime,
-                budget,
                 new KeyQueues(executor.queueCapacity()),
                 new WaitLimit(),
                 queues,
@@ -241,7 +207,7 @@ public final class Dispatcher implements AutoCloseable {
      * list of members, because the call would otherwise reach only this node.
      */
     private List<Node> awaitMembers(TaskDefinition task, String taskId) {
-        long until = System.nanoTime() + environment.electionWait().toNanos();
+        long until = System.nanoTime() + environment.waits().electionWait().toNanos();
         ClusterView view = cluster.view();
         while (view.members().isEmpty()
                 && view.self().state() != NodeState.DRAINING
@@ -617,7 +583,7 @@ public final class Dispatcher implements AutoCloseable {
             @Nullable Object[] arguments,
             String context,
             int depth) {
-        budget.recordCall();
+        environment.routing().budget().recordCall();
         Duration callerRemaining =
                 TaskContext.find().map(TaskContext::remaining).orElse(null);
         String orderKey = task.placement().role() == Role.MASTER ? task.flow().key(arguments) : null;

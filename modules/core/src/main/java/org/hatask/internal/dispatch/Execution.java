@@ -60,8 +60,10 @@ final class Execution {
         this.environment = environment;
         this.now = environment.nanoTime().getAsLong();
         this.startedNanos = now;
-        this.selector = new NodeSelector(call.task(), target, history, environment.verdict());
-        this.retries = new RetryRules(call, target, selector, history, environment.budget());
+        this.selector = new NodeSelector(
+                call.task(), target, history, environment.routing().verdict());
+        this.retries = new RetryRules(
+                call, target, selector, history, environment.routing().budget());
         this.lostNodes = new LostNodes(call, environment);
         this.reporter = new CallReporter(call, target, observer, environment);
         this.turn = call.task().flow().isOrdered() ? new KeyTurn(call, environment, now) : null;

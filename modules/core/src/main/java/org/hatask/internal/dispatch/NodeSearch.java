@@ -161,7 +161,8 @@ final class NodeSearch {
                 othersAreFull = true;
             } else {
                 boolean anyway = withRoom.size() == 1 && !othersAreFull;
-                AttemptPermit permit = environment.verdict().breakers().startAttempt(node, attempt, place, anyway, now);
+                AttemptPermit permit =
+                        environment.routing().verdict().breakers().startAttempt(node, attempt, place, anyway, now);
                 if (permit != null) {
                     selector.startTrialIfDue(node, capableNodes);
                     ticket.leave();
@@ -177,7 +178,7 @@ final class NodeSearch {
         if (!othersAreFull) {
             return null;
         }
-        if (preferredNodes.stream().anyMatch(environment.verdict()::isReachable)) {
+        if (preferredNodes.stream().anyMatch(environment.routing().verdict()::isReachable)) {
             ticket.recordAllFull(now);
         }
         selector.startRound();
@@ -254,13 +255,13 @@ final class NodeSearch {
                 : view.assignment().state(partition).epoch();
         awaitedEpoch = Objects.requireNonNullElse(awaitedEpoch, epoch);
         // The time that the call has waited for a former master does not count against a new one.
-        return awaitedEpoch == epoch && environment.missingMasters().recordWait(partition, epoch, since, now);
+        return awaitedEpoch == epoch && environment.waits().missingMasters().recordWait(partition, epoch, since, now);
     }
 
     /** Returns why no node can be expected, in full sentences, or empty if waiting may help. */
     private Optional<String> reasonNotToWait(ClusterView view, boolean noCandidate) {
         TaskDefinition task = call.task();
-        MasterWaitPolicy policy = environment.masterWaitPolicy();
+        MasterWaitPolicy policy = environment.waits().masterPolicy();
         Optional<String> noMaster =
                 task.placement().role() == Role.MASTER ? policy.reasonNotToWait(view) : Optional.empty();
         if (noMaster.isPresent() || !noCandidate) {
@@ -271,7 +272,7 @@ final class NodeSearch {
         if (missingLinks.isPresent()) {
             return missingLinks;
         }
-        return environment.expectsLabelledNode().test(view)
+        return environment.waits().expectsLabelledNode().test(view)
                         || RoleRouter.missingLabels(view, task).isEmpty()
                 ? Optional.empty()
                 : Optional.of(describeNoCandidate(view));

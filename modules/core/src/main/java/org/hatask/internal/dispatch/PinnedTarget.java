@@ -56,7 +56,7 @@ final class PinnedTarget implements Target {
 
     @Override
     public long endOfWait(ClusterView view, long sinceNanos) {
-        return sinceNanos + Math.min(environment.electionWait().toNanos(), MAX_WAIT.toNanos());
+        return sinceNanos + Math.min(environment.waits().electionWait().toNanos(), MAX_WAIT.toNanos());
     }
 
     @Override

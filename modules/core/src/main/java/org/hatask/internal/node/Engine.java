@@ -26,7 +26,9 @@ import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.diagnosis.TaskCounter;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.RetryBudget;
+import org.hatask.internal.dispatch.Routing;
 import org.hatask.internal.dispatch.ValueCopier;
+import org.hatask.internal.dispatch.WaitRules;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.execute.RunningAttempts;
@@ -164,12 +166,9 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 cluster.state(),
                 executor,
                 transport,
-                chooser,
-                verdict,
-                settings.manualElection(),
+                new Routing(chooser, verdict, retryBudget),
+                WaitRules.of(cluster.state(), transport, settings.electionWait(), settings.manualElection()),
                 loads,
-                retryBudget,
-                settings.electionWait(),
                 callbacks,
                 observer,
                 new ValueCopier(codec));

@@ -123,12 +123,12 @@ class DispatcherTest {
                 cluster,
                 executor,
                 transport,
-                (task, key, candidates) -> Optional.of(candidates.get(0)),
-                new Verdict(cluster::view, fitness, System::nanoTime),
-                false,
+                new Routing(
+                        (task, key, candidates) -> Optional.of(candidates.get(0)),
+                        new Verdict(cluster::view, fitness, System::nanoTime),
+                        new RetryBudget(1, 1000, System::nanoTime)),
+                WaitRules.of(cluster, transport, PATIENCE, false),
                 new NodeLoads(() -> self, executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
-                new RetryBudget(1, 1000, System::nanoTime),
-                PATIENCE,
                 new Callbacks(
                         callback -> {
                             callbacks.incrementAndGet();

@@ -180,18 +180,16 @@ abstract class ExecutionFixture {
     CallEnvironment environment() {
         return new CallEnvironment(
                 () -> view,
-                (which, key, candidates) -> strategyWantsNone ? Optional.empty() : Optional.of(candidates.get(0)),
-                verdict,
-                MasterWaitPolicy.ELECTED,
-                missingMasters,
+                new Routing(
+                        (which, key, candidates) ->
+                                strategyWantsNone ? Optional.empty() : Optional.of(candidates.get(0)),
+                        verdict,
+                        budget),
+                new WaitRules(ELECTION_WAIT, MasterWaitPolicy.ELECTED, missingMasters, () -> lastStop, any -> false),
                 () -> stopped,
-                ELECTION_WAIT,
-                () -> lastStop,
-                any -> false,
                 node -> leaving.contains(node),
                 node -> !leaving.contains(node) && refusing.contains(node),
                 () -> nanos,
-                budget,
                 keyQueues,
                 keyWaitLimit,
                 callQueues,

@@ -38,20 +38,23 @@ public final class SimulatedDispatcher {
         Duration electionWait = Duration.ofNanos(SimulatedFleet.ELECTION_WAIT);
         environment = new CallEnvironment(
                 view,
-                new AvoidingChooser(
-                        (task, key, nodes) -> Optional.of(nodes.get(turns.merge(task, 1, Integer::sum) % nodes.size())),
-                        (task, node) -> health.isAvoided(node)),
-                verdict,
-                MasterWaitPolicy.ELECTED,
-                new MissingMasters(electionWait),
+                new Routing(
+                        new AvoidingChooser(
+                                (task, key, nodes) ->
+                                        Optional.of(nodes.get(turns.merge(task, 1, Integer::sum) % nodes.size())),
+                                (task, node) -> health.isAvoided(node)),
+                        verdict,
+                        new RetryBudget(0.2, RetryBudget.MIN_PER_SECOND, clock::now)),
+                new WaitRules(
+                        electionWait,
+                        MasterWaitPolicy.ELECTED,
+                        new MissingMasters(electionWait),
+                        () -> null,
+                        any -> false),
                 () -> false,
-                electionWait,
-                () -> null,
-                any -> false,
                 node -> false,
                 node -> false,
                 clock::now,
-                new RetryBudget(0.2, RetryBudget.MIN_PER_SECOND, clock::now),
                 new KeyQueues(1),
                 new WaitLimit(),
                 new CallQueues(verdict.breakers(), clock::now),
@@ -60,7 +63,7 @@ public final class SimulatedDispatcher {
 
     public void forgetDepartedNodes() {
         environment.callQueues().forgetDepartedNodes(environment.view().get());
-        environment.verdict().forgetDepartedNodes();
+        environment.routing().verdict().forgetDepartedNodes();
     }
 
     /** Starts a call, and returns whether it has succeeded. */
@@ -68,7 +71,7 @@ public final class SimulatedDispatcher {
         String id = environment.view().get().self().id() + "-" + ++calls;
         Call call =
                 new Call(task, id, RetryPolicy.forCalls(task.retry()), "", false, null, CallKeys.NONE, 0, calls, null);
-        environment.budget().recordCall();
+        environment.routing().budget().recordCall();
         CompletableFuture<Boolean> succeeded = new CompletableFuture<>();
         advance(
                 new Execution(call, new BalancedTarget(call, environment), CallObserver.NONE, environment),

@@ -385,20 +385,22 @@ final class SimulatedFleet extends SimulatedClock {
             queues = new CallQueues(health, () -> now);
             environment = new CallEnvironment(
                     () -> view,
-                    new AvoidingChooser(
-                            (which, key, nodes) -> Optional.of(nodes.get(random.nextInt(nodes.size()))),
-                            (which, node) -> health.isAvoided(node)),
-                    new Verdict(() -> view, health, () -> now),
-                    MasterWaitPolicy.ELECTED,
-                    new MissingMasters(Duration.ofNanos(ELECTION_WAIT)),
+                    new Routing(
+                            new AvoidingChooser(
+                                    (which, key, nodes) -> Optional.of(nodes.get(random.nextInt(nodes.size()))),
+                                    (which, node) -> health.isAvoided(node)),
+                            new Verdict(() -> view, health, () -> now),
+                            budget),
+                    new WaitRules(
+                            Duration.ofNanos(ELECTION_WAIT),
+                            MasterWaitPolicy.ELECTED,
+                            new MissingMasters(Duration.ofNanos(ELECTION_WAIT)),
+                            () -> null,
+                            any -> false),
                     () -> false,
-                    Duration.ofNanos(ELECTION_WAIT),
-                    () -> null,
-                    any -> false,
                     node -> false,
                     node -> false,
                     () -> now,
-                    budget,
                     new KeyQueues(1),
                     new WaitLimit(),
                     queues,

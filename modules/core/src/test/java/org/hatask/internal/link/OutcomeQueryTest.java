@@ -27,7 +27,9 @@ import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.FakeHealthGate;
 import org.hatask.internal.dispatch.RetryBudget;
+import org.hatask.internal.dispatch.Routing;
 import org.hatask.internal.dispatch.ValueCopier;
+import org.hatask.internal.dispatch.WaitRules;
 import org.hatask.internal.execute.Callbacks;
 import org.hatask.internal.health.Verdict;
 import org.hatask.support.net.TcpProxy;
@@ -70,12 +72,12 @@ class OutcomeQueryTest {
                 state,
                 a.tasks.executor,
                 a.transport,
-                (task, key, candidates) -> Optional.of(candidates.get(0)),
-                new Verdict(state::view, new FakeHealthGate(), System::nanoTime),
-                false,
+                new Routing(
+                        (task, key, candidates) -> Optional.of(candidates.get(0)),
+                        new Verdict(state::view, new FakeHealthGate(), System::nanoTime),
+                        new RetryBudget(1, 1000, System::nanoTime)),
+                WaitRules.of(state, a.transport, Duration.ofSeconds(5), false),
                 new NodeLoads(a::node, a.tasks.executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
-                new RetryBudget(1, 1000, System::nanoTime),
-                Duration.ofSeconds(5),
                 new Callbacks(threads, getClass().getClassLoader(), CallerContext.NONE, TaskObserver.NONE),
                 TaskObserver.NONE,
                 new ValueCopier(new TestTasks.Codec()));
