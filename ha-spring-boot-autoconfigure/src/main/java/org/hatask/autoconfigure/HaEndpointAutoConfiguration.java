@@ -175,8 +175,8 @@ public class HaEndpointAutoConfiguration {
     /** Has no condition on the URL, because ahead-of-time processing would evaluate that condition during the build. */
     @Bean
     AlertSender haAlertSender(HaProperties properties, ClusterParts parts, Environment environment) {
-        // The tests of an application read its properties. They must not post to the team's chat, and may lack its
-        // secret.
+        // The tests of an application read its properties.
+        // They must not post to the team's chat, and may lack its secret.
         String url = properties.standalone() ? null : properties.alerts().webhookUrl();
         Webhook webhook =
                 url == null ? null : new Webhook(url, properties.alerts().body());

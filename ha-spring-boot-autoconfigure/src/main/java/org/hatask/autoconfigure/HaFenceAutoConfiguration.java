@@ -41,9 +41,9 @@ public class HaFenceAutoConfiguration {
     JdbcFence.Factory haFenceFactory(
             HaProperties properties, ObjectProvider<HaCluster> cluster, ApplicationContext context) {
         Schema schema = new Schema(properties.jdbc().tablePrefix(), JdbcStores.schemaMode(properties, context));
-        // Only a standalone node (ha.standalone=true) gets the supplier. Its epochs are unrelated to those of a real
-        // cluster, so the fence must recognize them and use NO_CLUSTER instead. In a cluster, the fence uses the epoch
-        // of the running task.
+        // Only a standalone node (ha.standalone=true) gets the supplier.
+        // Its epochs are unrelated to those of a real cluster, so the fence must recognize them
+        // and use NO_CLUSTER instead. In a cluster, the fence uses the epoch of the running task.
         return (dataSource, defaultFenceName) -> new TableFence(
                 dataSource,
                 schema,

@@ -175,8 +175,8 @@ public final class HaTestCluster {
                 componentRecorder.observer(
                         environment.getRequiredProperty("ha.cluster"), environment.getRequiredProperty("ha.node.id")));
         beans.addBeanPostProcessor(taskStoreConnection);
-        // Register the observer after the conditions are evaluated. An existing TaskObserver bean would disable the
-        // task metrics.
+        // Register the observer after the conditions are evaluated.
+        // An existing TaskObserver bean would disable the task metrics.
         context.addBeanFactoryPostProcessor(beanFactory -> beanFactory.registerSingleton("haTestRuns", observer));
     }
 

@@ -75,8 +75,8 @@ public final class TestNodes implements AutoCloseable {
     public TestNodes(Class<?> application, String... properties) throws Exception {
         this.application = application;
         this.properties = new ArrayList<>(List.of(properties));
-        // A tick of 200 ms makes leases quick. The session timeout stays normal, because a busy machine stalls for
-        // seconds.
+        // A tick of 200 ms makes leases quick.
+        // The session timeout stays normal, because a busy machine stalls for seconds.
         this.zooKeeper = TestZooKeeper.start(200);
     }
 

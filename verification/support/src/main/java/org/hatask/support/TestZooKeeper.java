@@ -30,8 +30,8 @@ public final class TestZooKeeper {
     }
 
     public static TestingServer start(int tickMillis, int port) throws Exception {
-        // standaloneEnabled is static in ZooKeeper, and would be inherited from an ensemble that ran earlier in this
-        // JVM.
+        // standaloneEnabled is static in ZooKeeper,
+        // and would be inherited from an ensemble that ran earlier in this JVM.
         Map<String, Object> properties =
                 Map.of("standaloneEnabled", "true", "maxSessionTimeout", "600000", "clientPortAddress", LOOPBACK);
         return new TestingServer(new InstanceSpec(null, port, -1, -1, true, -1, tickMillis, -1, properties), true);
@@ -54,8 +54,8 @@ public final class TestZooKeeper {
     public static void endSession(ZooKeeper client, String connectString) throws Exception {
         long id = client.getSessionId();
         byte[] password = client.getSessionPasswd();
-        // Repeat until the server confirms the expiry: the client may reconnect before the duplicate has closed the
-        // session.
+        // Repeat until the server confirms the expiry:
+        // the client may reconnect before the duplicate has closed the session.
         await().until(() -> {
             CompletableFuture<KeeperState> state = new CompletableFuture<>();
             try (ZooKeeper duplicate =

@@ -39,8 +39,8 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
         ConfigurationPropertySources.get(environment).forEach(source -> {
             refuseEnabled(source, environment);
             if (Variable.isEnvironment(source) || !applicationSources.apply(source)) {
-                // Environment variables and system properties may belong to other programs, so they cause only a
-                // warning.
+                // Environment variables and system properties may belong to other programs,
+                // so they cause only a warning.
                 Variable.allIn(source).forEach(Variable::warnIfMisspelt);
             } else if (source instanceof IterableConfigurationPropertySource iterable) {
                 iterable.stream().filter(Variable.HA::isAncestorOf).forEach(PropertyNameCheck::check);

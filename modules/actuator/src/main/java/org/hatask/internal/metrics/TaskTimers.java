@@ -67,8 +67,8 @@ public final class TaskTimers implements TaskObserver {
 
         @Override
         public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
-            // Only a higher number is a retry. An attempt that was refused or not sent starts again with the same
-            // number.
+            // Only a higher number is a retry.
+            // An attempt that was refused or not sent starts again with the same number.
             if (attempt.number() > lastAttemptNumber) {
                 lastAttemptNumber = attempt.number();
                 if (retryReason != null) {

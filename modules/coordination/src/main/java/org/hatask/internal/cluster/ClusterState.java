@@ -194,8 +194,8 @@ public final class ClusterState {
             notifier.execute(() -> listeners.forEach(listener -> notify(listener, before, after)));
         }
         observers.forEach(Runnable::run);
-        // Not on the notifier's thread, because a blocking application listener must not delay the calls that wait for
-        // a change.
+        // Not on the notifier's thread,
+        // because a blocking application listener must not delay the calls that wait for a change.
         before.changed().complete(null);
     }
 

@@ -28,8 +28,8 @@ public record Partition(String group, int number) {
         if (key == null || partitions == 1) {
             return new Partition(group, 0);
         }
-        // The finalizer of MurmurHash3. Without it, keys that differ only in the last digit would crowd into a
-        // few partitions.
+        // The finalizer of MurmurHash3.
+        // Without it, keys that differ only in the last digit would crowd into a few partitions.
         int hash = key.hashCode();
         hash = (hash ^ hash >>> 16) * 0x85ebca6b;
         hash = (hash ^ hash >>> 13) * 0xc2b2ae35;

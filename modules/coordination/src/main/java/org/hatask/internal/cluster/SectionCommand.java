@@ -89,8 +89,8 @@ public record SectionCommand(
             all.add(this);
         }
         while (all.stream().mapToInt(SectionCommand::size).sum() > MAX_SIZE) {
-            // The category that uses most space loses its oldest entry, so a flood of one command displaces no rare
-            // command.
+            // The category that uses most space loses its oldest entry,
+            // so a flood of one command displaces no rare command.
             Map<String, Integer> sizes = all.stream()
                     .collect(Collectors.toMap(SectionCommand::category, SectionCommand::size, Integer::sum));
             all.remove(Collections.max(

@@ -63,8 +63,8 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
     }
 
     private void runGuarded(Runnable task) {
-        // A Java agent passes on the trace of the request that has woken a job, and a job that schedules itself would
-        // keep it for ever.
+        // A Java agent passes on the trace of the request that has woken a job,
+        // and a job that schedules itself would keep it for ever.
         try (TraceContext.Scope scope = TraceContext.none().open()) {
             task.run();
         } catch (Throwable e) {

@@ -464,8 +464,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
         n3.election().reportMasterDead(first);
 
-        // n1 is alive, as behind a rejecting firewall. The node is deposed anyway, detects that, and re-enters the
-        // election.
+        // n1 is alive, as behind a rejecting firewall.
+        // The node is deposed anyway, detects that, and re-enters the election.
         await().until(() -> n1.events.size() >= 2);
         assertThat(n1.events.get(1)).startsWith("lost 1: was deposed");
         await().pollInterval(PAUSE).until(() -> Math.max(n2.epoch(), n3.epoch()) == 2 || n1.epoch() >= 2);

@@ -139,8 +139,8 @@ public final class UserContext implements CallerContext {
         try {
             return resolver == null ? summary.toAuthentication() : summary.resolveWith(resolver, task.name());
         } catch (AccessDeniedException e) {
-            // A failure handler runs without the rejected user. Otherwise the rejection of a task could never be
-            // handled.
+            // A failure handler runs without the rejected user.
+            // Otherwise the rejection of a task could never be handled.
             if (task.signature().parameterTypes().equals(List.of(FailedTask.class))) {
                 return null;
             }

@@ -106,8 +106,7 @@ public final class TaskDefinitionFactory {
         }
         for (Method method : canListMethods(beanClass) ? beanClass.getDeclaredMethods() : new Method[0]) {
             // The real implementation of an interface can make the method a task, although its mock or its client is
-            // none.
-            // Compares names, because compilers copy the annotation to the methods that they generate for a task.
+            // none. Compares names, because compilers copy the annotation to the methods that they generate for a task.
             if (!method.isSynthetic()
                     && BalanceSettings.hasKey(method)
                     && !ClassUtils.getInterfaceMethodIfPossible(method, beanClass)

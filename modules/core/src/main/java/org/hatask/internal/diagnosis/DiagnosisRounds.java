@@ -179,8 +179,8 @@ public final class DiagnosisRounds {
                     && !(owner.equals(allTasks) && task.placement().hasChoiceOfNodes())) {
                 continue;
             }
-            // The points of another node can last for ever, for example if it is drained, and must cause no writes
-            // here.
+            // The points of another node can last for ever, for example if it is drained,
+            // and must cause no writes here.
             boolean isAffected = owner.node() == null || owner.is(self);
             boolean needsRetries =
                     (isAffected && account.hasConcern()) || (owner.node() == null && account.waitingFailures() > 0);

@@ -145,8 +145,8 @@ final class DiagnosisRules {
                 sum.failedOn.add(node.id());
             }
         }
-        // The failures of a burst that one round cannot count wait for their retries to fail too. A success refutes
-        // them.
+        // The failures of a burst that one round cannot count wait for their retries
+        // to fail too. A success refutes them.
         double waiting = sum.successes > 0 ? 0 : account(Owner.ofTask(task)).waitingFailures();
         double confirmed = Math.min(waiting, failedRetries);
         sum.failures += confirmed;

@@ -237,8 +237,8 @@ final class CallQueue {
          */
         List<Node> withRoom(List<Node> nodes, Set<String> leftNodes, long now) {
             synchronized (CallQueue.this) {
-                // Places reopen only when no node has room, because a good node with one slot is idle between two
-                // calls.
+                // Places reopen only when no node has room,
+                // because a good node with one slot is idle between two calls.
                 if (nodes.stream().noneMatch(node -> hasRoom(node, now))) {
                     NodeWindow.reopenUnlessBetterElsewhere(
                             windows.values(), successes.meanNanos().orElse(0), now);
@@ -352,8 +352,8 @@ final class CallQueue {
                     window.onException(sentAt, waiting > 0);
                 } else if (waiting > 0
                         && (end == Outcome.OutcomeKind.CANCELLED || end == Outcome.OutcomeKind.REFUSED)) {
-                    // Otherwise a loop that cancels a fan-out, or a node that refuses, would start one waiting call
-                    // after the other.
+                    // Otherwise a loop that cancels a fan-out, or a node that refuses,
+                    // would start one waiting call after the other.
                     window.closePlace(POLL_INTERVAL, now);
                 }
                 window.free(waiting > 0);

@@ -90,8 +90,8 @@ final class LostNodes {
                 + ", and may have run. It is not retried, because the call itself may have killed these nodes, and only node "
                 + others.get(0).id()
                 + " is left to run it. Check why the nodes failed, for example whether the call's arguments need too much memory.";
-        // The error names the last loss, and its cause the first. So a calling task that fails with this error has lost
-        // two nodes too.
+        // The error names the last loss, and its cause the first.
+        // So a calling task that fails with this error has lost two nodes too.
         String lastNode = String.valueOf(all.get(all.size() - 1).node());
         var error = new TaskOutcomeUnknownException(
                 message, call.task().name(), call.id(), lastNode, Reason.LOST, all.get(0));

@@ -213,8 +213,8 @@ final class NodeSearch {
 
     /** Ends a round in which no node accepted the attempt: waits for a cluster change or a short pause, or fails the call. */
     private Action waitForNode(ClusterView view, List<Node> capableNodes, long now) {
-        // The call lacks a node, not a place. At the head of a line, it would add its own wait to that of each call
-        // behind it.
+        // The call lacks a node, not a place.
+        // At the head of a line, it would add its own wait to that of each call behind it.
         ticket.leave();
         // On a stopping node, a nested call waits until the shutdown interrupts the calling task, which can then run
         // again elsewhere. An exception from this call would make the calling task fail instead.

@@ -94,8 +94,8 @@ public final class RetryPolicy {
      */
     public int allowedFailures(Outcome.Failed failed, int declared, boolean outlastsOutage) {
         int allowed = covers(failed) ? declared : 1;
-        // The causes do not count here. An IOException causes most outages, and noRetryFor may name it for another
-        // reason.
+        // The causes do not count here.
+        // An IOException causes most outages, and noRetryFor may name it for another reason.
         boolean isExcluded = matches(settings.noRetryFor(), failed, failed.error());
         return outlastsOutage && !isExcluded && DatabaseOutages.caused(failed)
                 ? Math.max(allowed, attemptsInOutage)

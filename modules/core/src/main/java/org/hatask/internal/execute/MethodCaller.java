@@ -282,8 +282,8 @@ final class MethodCaller {
         Executor finisher = runningAttempt.children() == null ? Runnable::run : cancellations;
         future.whenComplete((value, error) -> finisher.execute(() -> {
             try {
-                // If the future had already succeeded when the method returned, a later stop must not replace its
-                // result.
+                // If the future had already succeeded when the method returned,
+                // a later stop must not replace its result.
                 StopCause stop = returned.ended() ? returned.stop() : runningAttempt.end(error != null);
                 Throwable cause =
                         error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;

@@ -88,8 +88,8 @@ public final class DatabaseOutages {
             return false;
         }
         String state = String.valueOf(error.getSQLState());
-        // MariaDB's driver uses the transient type for every error whose state it does not classify, but never with the
-        // code 0.
+        // MariaDB's driver uses the transient type
+        // for every error whose state it does not classify, but never with the code 0.
         return (error instanceof SQLTransientConnectionException && error.getErrorCode() == 0)
                 || error instanceof SQLNonTransientConnectionException
                 || error instanceof SQLRecoverableException

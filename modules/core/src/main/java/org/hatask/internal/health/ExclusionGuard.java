@@ -53,8 +53,8 @@ final class ExclusionGuard {
         Stream<ExclusionCandidate> onlySlow = byIncarnation.stream()
                 .filter(node -> node.sickSince() == null && node.slowSince() != null)
                 .sorted(Comparator.comparing(node -> Objects.requireNonNull(node.slowSince())));
-        // Exclude the longest-sick nodes first. Otherwise a newly sick node could displace an excluded one at the
-        // limit.
+        // Exclude the longest-sick nodes first.
+        // Otherwise a newly sick node could displace an excluded one at the limit.
         Stream<ExclusionCandidate> longestSickFirst =
                 sick.stream().sorted(Comparator.comparing(node -> Objects.requireNonNull(node.sickSince())));
         Set<String> excluded = firstWithinLimit(longestSickFirst.toList(), living.size(), maxExcluded);

@@ -45,8 +45,8 @@ final class NodeComparison {
         for (HealthReport report : zone) {
             for (CallCounts counts : report.calls()) {
                 if (counts.basis() == Basis.COMPARISON && counts.calls() > 0) {
-                    // Without a success the time is infinite, so a node whose calls have only just started is never the
-                    // best.
+                    // Without a success the time is infinite,
+                    // so a node whose calls have only just started is never the best.
                     double time = counts.successes() == 0
                             ? Double.POSITIVE_INFINITY
                             : (double) counts.totalNanos() / counts.successes();

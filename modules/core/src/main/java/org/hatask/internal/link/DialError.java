@@ -51,8 +51,8 @@ record DialError(String reason, DialCause cause, DialFailure failure, boolean ex
     /** Describes an error that ended the connection during the handshake. */
     static DialError ofConnection(Throwable error, Node target) {
         if (target.linkFingerprint() != null && find(error, CertificateException.class) != null) {
-            // A restarted node has a new certificate, while the record of its killed predecessor still has this
-            // address.
+            // A restarted node has a new certificate,
+            // while the record of its killed predecessor still has this address.
             return new DialError(
                     "the certificate at this address does not belong to that node",
                     DialCause.OTHER_CERTIFICATE,
@@ -84,8 +84,8 @@ record DialError(String reason, DialCause cause, DialFailure failure, boolean ex
                     DialFailure.OTHER,
                     false);
         }
-        // With a bundle, a restarted node refuses the dials for its killed predecessor. Reachability reports a failure
-        // that lasts.
+        // With a bundle, a restarted node refuses the dials for its killed predecessor.
+        // Reachability reports a failure that lasts.
         boolean refused = failure instanceof Handshake.GreetingRefusedException;
         return new DialError(
                 message(failure), refused ? DialCause.FORBIDDEN : DialCause.OTHER, DialFailure.OTHER, refused);

@@ -262,8 +262,8 @@ public final class NodeLifecycle
         // Check now, because other nodes stop reporting link problems of a draining node.
         boolean linksFail = hasFailingLinks(cluster.view());
 
-        // Start the drain before the state change triggers the hand-overs, so that the hand-overs share the shutdown
-        // deadline.
+        // Start the drain before the state change triggers the hand-overs,
+        // so that the hand-overs share the shutdown deadline.
         CompletableFuture<Boolean> nodeDrain = executor.drains().shutDown(node.id(), limits, new OtherMembers());
         cluster.setSelf(node);
         parts.membership().publishSelf();

@@ -69,8 +69,8 @@ public abstract class ProxyingPostProcessor implements SmartInstantiationAwareBe
         } else {
             factory.setProxyTargetClass(true);
             if (beans.containsBeanDefinition(name)) {
-                // A later auto-proxy creator would otherwise create an interface proxy, because this proxy implements
-                // Advised.
+                // A later auto-proxy creator would otherwise create an interface proxy,
+                // because this proxy implements Advised.
                 beans.getBeanDefinition(name).setAttribute(AutoProxyUtils.PRESERVE_TARGET_CLASS_ATTRIBUTE, true);
             }
         }

@@ -63,8 +63,8 @@ final class OpenTelemetrySpans implements ObservationHandler<Observation.Context
         OpenTelemetry openTelemetry = hasAgent()
                 ? GlobalOpenTelemetry.get()
                 : beans.getBeanProvider(OpenTelemetry.class).getIfUnique();
-        // Spring Boot also declares such a bean for logs or metrics alone. Without a propagator, no trace could follow
-        // a task.
+        // Spring Boot also declares such a bean for logs or metrics alone.
+        // Without a propagator, no trace could follow a task.
         return Optional.ofNullable(openTelemetry)
                 .filter(found ->
                         !found.getPropagators().getTextMapPropagator().fields().isEmpty())

@@ -134,8 +134,8 @@ class StrategiesTest {
         List<Node> candidates = nodes(4);
         Map<String, Integer> share = new TreeMap<>();
         Map<String, Deque<CompletableFuture<Outcome>>> running = new HashMap<>();
-        // In every tick three calls start, and n1 to n3 finish up to two each. n4 finishes one call in every third
-        // tick.
+        // In every tick three calls start, and n1 to n3 finish up to two each.
+        // n4 finishes one call in every third tick.
         for (int tick = 0; tick < CHOICES / 3; tick++) {
             for (int i = 0; i < 3; i++) {
                 Node chosen = choose(Balance.LEAST_ACTIVE, candidates);

@@ -68,8 +68,8 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
             return;
         }
         if (phase == TransactionPhase.AFTER_COMPLETION && Transaction.isOpen()) {
-            // A rollback discards the task. This comes first, because the submission throws in a transaction that has
-            // already failed.
+            // A rollback discards the task.
+            // This comes first, because the submission throws in a transaction that has already failed.
             processIn(TransactionPhase.AFTER_ROLLBACK, event);
         }
         try {

@@ -53,8 +53,8 @@ public final class ConnectionQuota implements AutoCloseable {
      */
     public <T> T execute(Duration timeout, SqlCallback<DedicatedConnection, T> callback) throws SQLException {
         changeUsers(1);
-        // Under a Java agent, each poll would otherwise start a trace, or join the trace of the request that has woken
-        // its thread.
+        // Under a Java agent, each poll would otherwise start a trace,
+        // or join the trace of the request that has woken its thread.
         try (TraceContext.Scope scope = TraceContext.unsampled().open()) {
             return executeWithPermit(timeout, callback);
         } finally {

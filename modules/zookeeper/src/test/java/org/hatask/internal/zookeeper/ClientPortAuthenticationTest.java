@@ -140,8 +140,8 @@ class ClientPortAuthenticationTest {
             idle.add(send(ByteBuffer.allocate(4).putInt(1_000_000).array()));
         }
 
-        // ZooKeeper itself closes a connection without a session after ten seconds at the earliest, and then all of
-        // them.
+        // ZooKeeper itself closes a connection without a session
+        // after ten seconds at the earliest, and then all of them.
         await().atMost(LONG)
                 .until(() -> idle.stream()
                                 .filter(ClientPortAuthenticationTest::isOpen)

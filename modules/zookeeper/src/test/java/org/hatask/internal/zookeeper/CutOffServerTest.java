@@ -200,8 +200,8 @@ class CutOffServerTest {
         long answered = 0;
         long nextEpoch = 0;
         while (taken == 0 && System.nanoTime() - cut < LONG.toNanos()) {
-            // The order matters: if the old master still holds its lease here, it also held the lease when the
-            // successor was checked.
+            // The order matters: if the old master still holds its lease here,
+            // it also held the lease when the successor was checked.
             long before = System.nanoTime();
             if (master.epoch() != 0) {
                 held = before;

@@ -93,8 +93,8 @@ class SessionLeaseTest {
         acked(105, 110);
         at(5_000);
         assertThat(holds()).isFalse();
-        // A write that was sent before the pause and acknowledged only now extends the lease, but not beyond the
-        // session.
+        // A write that was sent before the pause
+        // and acknowledged only now extends the lease, but not beyond the session.
         acked(220, 5_000);
         assertThat(holds()).isFalse();
         // A new write confirms nothing yet, because the previous write is too old to extend the lease.

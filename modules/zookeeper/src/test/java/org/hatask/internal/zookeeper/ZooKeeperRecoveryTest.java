@@ -84,8 +84,8 @@ class ZooKeeperRecoveryTest {
             FileSystemUtils.deleteRecursively(data);
             FileSystemUtils.copyRecursively(backup, data);
             server.restart();
-            // A server refuses a session that has seen more writes. In an ensemble, the next election has the effect of
-            // these writes.
+            // A server refuses a session that has seen more writes.
+            // In an ensemble, the next election has the effect of these writes.
             try (ZooKeeper other = connect()) {
                 for (int i = 0; i < 1000; i++) {
                     other.setData("/", EMPTY, -1, (code, path, context, stat) -> {}, null);

@@ -217,8 +217,8 @@ class LifecycleTest {
         Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
         Map<String, Integer> mastersSeen = new ConcurrentHashMap<>();
         List<CompletableFuture<Void>> callers = new ArrayList<>();
-        // Callers on the master would be HTTP requests, for which the web server waits. A test with real processes
-        // covers those.
+        // Callers on the master would be HTTP requests, for which the web server waits.
+        // A test with real processes covers those.
         for (String id : nodes.workerIds()) {
             Desk desk = nodes.bean(id, Desk.class);
             for (int i = 0; i < 4; i++) {

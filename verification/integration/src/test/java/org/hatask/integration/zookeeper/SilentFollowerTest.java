@@ -79,8 +79,8 @@ class SilentFollowerTest {
 
     @Test
     void aLongMasterCallSurvivesWhenTheServerOfItsNodeGoesSilent() throws Exception {
-        // The first two servers elect the one with the larger id. The third starts late, so the node connects to the
-        // first.
+        // The first two servers elect the one with the larger id.
+        // The third starts late, so the node connects to the first.
         ZooKeeperProcess follower = servers.get(0);
         ZooKeeperProcess otherFollower = servers.get(2);
         follower.process().start();

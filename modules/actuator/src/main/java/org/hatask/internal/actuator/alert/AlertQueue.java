@@ -142,8 +142,8 @@ final class AlertQueue {
             boolean isWorse = current.severity().compareTo(finding.severity()) > 0;
             renewedAt = Objects.equals(current.since(), finding.since()) ? renewedAt : now;
             finding = current;
-            // The failure of a schedule lasts until the next run, and so shows the period. A rarer schedule would
-            // not run during the wait.
+            // The failure of a schedule lasts until the next run, and so shows the period.
+            // A rarer schedule would not run during the wait.
             endsAfter = isFailedSchedule() && now - renewedAt < RETENTION
                     ? Math.min(Math.max(SCHEDULE_PATIENCE, RUNS_WITHOUT_FAILURE * (now - renewedAt)), RETENTION)
                     : PATIENCE;

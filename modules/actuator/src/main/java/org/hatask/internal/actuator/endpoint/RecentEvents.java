@@ -131,8 +131,8 @@ public final class RecentEvents implements ClusterListener {
                     case VANISHED -> "left the cluster unexpectedly";
                     case UNKNOWN -> "left";
                 });
-        // After a quick restart, a new incarnation with the same id is already a member. This node is not missing
-        // either.
+        // After a quick restart, a new incarnation with the same id is already a member.
+        // This node is not missing either.
         if (!hasOwnId && after.member(node.id()).isEmpty()) {
             departures.onLeft(node, how, unreachableSince.get(node.incarnation()), clock.instant());
         }

@@ -81,8 +81,8 @@ public final class KotlinTypes {
                     ? lazyShape(type, lazy, shapes.position(position.declared().argumentOf(lazy, 0)))
                     : position.shape(ClassUtils.resolveClassName(INITIALIZED_LAZY, type.getClassLoader()));
         }
-        // Builders and views are implementation details that change between Kotlin versions, so only their content
-        // is serialized.
+        // Builders and views are implementation details that change between Kotlin versions,
+        // so only their content is serialized.
         Class<?> standard = Map.Entry.class.isAssignableFrom(type) ? SimpleEntry.class : JdkClasses.standardClass(type);
         return standard != null && !isValue(type.getName()) && position.accepts(standard)
                 ? position.shape(standard)

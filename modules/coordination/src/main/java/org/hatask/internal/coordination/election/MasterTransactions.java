@@ -79,8 +79,8 @@ record MasterTransactions(StorePaths paths) {
         writes.addAll(conditions.releaseWrites());
         writes.add(lease(self.id(), self.incarnation(), term.epoch(), LeaseState.RELEASED, cause, conditions));
         return session.write(writes).thenCompose(response -> {
-            // Retry with the essential writes only. The candidate record may already be gone, and the lease record only
-            // serves the history.
+            // Retry with the essential writes only.
+            // The candidate record may already be gone, and the lease record only serves the history.
             boolean optionalWriteFailed = response.failedIndex() >= essential.size();
             return optionalWriteFailed ? session.write(essential) : CompletableFuture.completedFuture(response);
         });

@@ -154,8 +154,8 @@ final class MasterWatch {
         }
         boolean isOwnRecord = MasterTransactions.belongsTo(found, state.view().self()) || found.owner() == session.id();
         if (isOwnRecord && holder.isLeftover(found, session)) {
-            // The response to the record's creation or deletion was lost. No node can become master while the record
-            // exists.
+            // The response to the record's creation or deletion was lost.
+            // No node can become master while the record exists.
             loop.onResult(session.write(acquirer.removal(epoch, found)), removed -> refresh());
         }
     }

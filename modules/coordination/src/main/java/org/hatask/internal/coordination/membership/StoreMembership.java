@@ -185,8 +185,8 @@ public final class StoreMembership implements AutoCloseable, EphemeralRecord.Rec
         Node self = state.view().self();
         Optional<Node> other = RecordCodec.readNode(found.value());
         boolean ownFormerSession = other.isPresent() && other.get().isSameProcessAs(self);
-        // A process leaves the cluster before closing its socket. A member whose socket this process now has was
-        // therefore killed.
+        // A process leaves the cluster before closing its socket.
+        // A member whose socket this process now has was therefore killed.
         boolean formerSelf = socket != null && socket.equals(RecordCodec.readSocket(found.value()));
         // Member records are ephemeral. A persistent record has no living node, but blocks this node's id.
         boolean ownerless = found.owner() == 0;

@@ -82,8 +82,8 @@ public final class FairPool {
             mustWait = queue.size() > slots.available(task);
             waitingCount++;
             PoolJob ownJob = currentJob.get();
-            // If the current thread has released its slot early, its job is about to return, so that thread can take
-            // the new job.
+            // If the current thread has released its slot early, its job is about to return,
+            // so that thread can take the new job.
             if (isWakingThread || (ownJob != null && ownJob.slotReleased) || slots.available(task) <= 0) {
                 return mustWait; // A waking thread, or the next thread to finish, will take the job.
             }

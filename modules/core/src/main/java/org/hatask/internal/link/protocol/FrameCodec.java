@@ -397,8 +397,8 @@ public final class FrameCodec {
         byte[] bytes = new byte[inRange(length, 0, Math.min(max, in.remaining()), "text length")];
         in.get(bytes);
         String text = new String(bytes, StandardCharsets.UTF_8);
-        // Invalid UTF-8 decodes to the replacement character. A replacement character that the peer really sent encodes
-        // to the same bytes again.
+        // Invalid UTF-8 decodes to the replacement character.
+        // A replacement character that the peer really sent encodes to the same bytes again.
         if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8))) {
             throw new MalformedFrameException("text that is not UTF-8");
         }

@@ -39,8 +39,8 @@ record ThenTasks(TaskRegistry registry, ClusterState cluster, Supplier<String> i
                     draft.flow = previous.flow();
                     draft.onFailure = previous.onFailure();
                     draft.batch = new BatchMember(batch.id, null, false);
-                    // The declaration of this node is preferred, because the version of the parent's node may no longer
-                    // run.
+                    // The declaration of this node is preferred,
+                    // because the version of the parent's node may no longer run.
                     registry.find(previous.task())
                             .filter(StoredBatchResult::canReceive)
                             .ifPresent(task -> declare(draft, task));

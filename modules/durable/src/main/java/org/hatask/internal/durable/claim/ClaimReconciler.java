@@ -168,8 +168,8 @@ final class ClaimReconciler {
         }
         if (stored != null && stored.precedesClaimOf(claim)) {
             boolean mayContinue = !claimed.dependsOnCommits();
-            // A higher number rejects the writes of the attempt, and still keeps other attempts away until it has
-            // stopped.
+            // A higher number rejects the writes of the attempt,
+            // and still keeps other attempts away until it has stopped.
             takeBack(claimed, mayContinue ? claim.claimNo() : claim.claimNo() + 1);
             if (mayContinue) {
                 return;

@@ -31,8 +31,8 @@ public record Successors(TaskStore store) implements TaskFeature {
     /** Returns whether a claimed task must be cancelled instead of started. */
     boolean isReplaced(TaskRecord task) {
         String idempotencyKey = task.idempotencyKey();
-        // A task keeps its idempotency key while it waits, so the usual first claim needs no query. A retry changes the
-        // due time.
+        // A task keeps its idempotency key while it waits, so the usual first claim needs no query.
+        // A retry changes the due time.
         boolean hasOnlyWaited = task.claimNo() == 1 && task.dueAt().equals(task.submittedAt());
         if (idempotencyKey == null
                 || hasOnlyWaited

@@ -118,8 +118,8 @@ public record TaskRecord(
         endedAt = endedAt == null ? null : StoredTimes.normalize(endedAt);
         failedAt = failedAt == null ? null : StoredTimes.normalize(failedAt);
         Objects.requireNonNull(arguments);
-        // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of
-        // cleaned.
+        // These texts come from a store and reach the log.
+        // Identifiers must stay exact, so they are rejected instead of cleaned.
         Assert.isTrue(
                 OneLine.isClean(id)
                         && OneLine.isClean(task)

@@ -408,8 +408,8 @@ public final class Transitions {
             draft.submittedAt = owner.submittedAt();
             draft.submittedBy = owner.submittedBy();
             draft.claimNo = owner.claimNo();
-            // The numbers of attempts keep rising, because they distinguish an attempt from an earlier one that still
-            // runs.
+            // The numbers of attempts keep rising,
+            // because they distinguish an attempt from an earlier one that still runs.
             draft.attempts.addAll(owner.attempts());
             draft.attemptsBefore = owner.attempt();
             draft.failedAt = owner.failedAt();

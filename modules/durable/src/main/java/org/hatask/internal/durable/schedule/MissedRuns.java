@@ -60,8 +60,8 @@ final class MissedRuns {
         if (!isLate(startable, now)) {
             return false;
         }
-        // An interval is first due at startup, so a slow startup would leave the application without a run for a whole
-        // interval.
+        // An interval is first due at startup,
+        // so a slow startup would leave the application without a run for a whole interval.
         boolean hasInterval =
                 timetable.timings().stream().anyMatch(timing -> timing.rate() != null || timing.delay() != null);
         Misfire misfire = declared == Misfire.SKIP && hasInterval ? Misfire.RUN_ONCE : declared;

@@ -138,8 +138,8 @@ public final class Transaction {
             if (completion == Completion.ROLLED_BACK) {
                 notStored.accept(rollbackException(change.get()));
             } else {
-                // An unknown outcome is handled like a commit, because the rows exist if and only if the
-                // transaction committed.
+                // An unknown outcome is handled like a commit,
+                // because the rows exist if and only if the transaction committed.
                 stored.run();
             }
         });

@@ -317,8 +317,8 @@ final class ChangeWriter implements AutoCloseable {
     /** Finds out for each skipped task whether its row is locked, the response to an earlier write was lost, or its claim has ended. */
     private void checkSkipped(Map<String, PendingChange> skipped) {
         Map<String, TaskRecord> records = new HashMap<>();
-        // Unlike a summary, a whole record is missing if any column is corrupt. Such a row would otherwise seem locked
-        // forever.
+        // Unlike a summary, a whole record is missing if any column is corrupt.
+        // Such a row would otherwise seem locked forever.
         store.find(skipped.keySet()).forEach(record -> records.put(record.id(), record));
         skipped.forEach((id, change) -> {
             TaskRecord stored = records.get(id);

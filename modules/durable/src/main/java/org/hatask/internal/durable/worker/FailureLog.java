@@ -69,8 +69,8 @@ public final class FailureLog {
         try {
             log.atLevel(level).setCause(thrown).log(line);
         } catch (RuntimeException | LinkageError | StackOverflowError e) {
-            // Printing the stack trace runs application code and recurses over the causes. An error there must not
-            // stop the engine.
+            // Printing the stack trace runs application code and recurses over the causes.
+            // An error there must not stop the engine.
             log.atLevel(level).log(line);
         }
     }

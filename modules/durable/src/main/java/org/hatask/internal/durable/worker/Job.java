@@ -54,8 +54,8 @@ public enum Job {
     READ_CHANGED_LIMITS(POLLS, ofSeconds(1)),
     COUNT_FAILURES(POLLS, ofSeconds(2), SLEEPS),
     FIND_OLD_TRANSACTIONS(POLLS, ofSeconds(4)),
-    // These four jobs report work that nothing does. They never sleep, because their reports must not depend on a
-    // wake-up.
+    // These four jobs report work that nothing does.
+    // They never sleep, because their reports must not depend on a wake-up.
     COUNT_BLOCKED_TASKS(POLLS, ofSeconds(10), SCANS),
     FIND_STALLED_SCHEDULES(POLLS, ofSeconds(10)),
     FIND_STUCK_BATCHES(POLLS, ofSeconds(10)),

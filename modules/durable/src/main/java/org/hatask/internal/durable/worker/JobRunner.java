@@ -170,8 +170,7 @@ final class JobRunner {
             }
         } catch (StoreUnavailableException | SchemaException e) {
             wake();
-            // The failure may be the first sign of an outage, so it is logged only after lease renewals have
-            // succeeded.
+            // The failure may be the first sign of an outage, so it is logged only after lease renewals have succeeded.
             int responses = storeMonitor.responses();
             if (storeMonitor.outage() != null) {
                 responsesAtFirstFailure = NOT_FAILING;

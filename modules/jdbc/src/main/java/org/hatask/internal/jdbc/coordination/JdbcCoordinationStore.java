@@ -516,8 +516,8 @@ public final class JdbcCoordinationStore extends AbstractCoordinationStore imple
         ApplyResult outcome = before.apply(writes, requester.id(), nextRevision(), now());
         // "Touched" means that the writes are only a heartbeat of the master.
         boolean changesNothing = !outcome.modified() && !outcome.touched();
-        // No statement will check this result, and the cache may be outdated. So the writes are applied again after a
-        // refresh.
+        // No statement will check this result, and the cache may be outdated.
+        // So the writes are applied again after a refresh.
         if (changesNothing && !fresh) {
             return refresh().thenCompose(read -> write(requester, writes, true));
         } else if (changesNothing) {

@@ -217,8 +217,8 @@ public final class TableFence implements JdbcFence, InitializingBean {
      */
     @Override
     public void afterPropertiesSet() {
-        // Uses a separate connection, because creating a table would commit a transaction in which this bean is created
-        // lazily.
+        // Uses a separate connection,
+        // because creating a table would commit a transaction in which this bean is created lazily.
         try (ConnectionQuota pool = new ConnectionQuota(source, 1, ConnectionQuota.BorrowPolicy.ON_DEMAND)) {
             // Starts the application's pool, because an in-memory database disappears with its last connection.
             dataSource.getConnection().close();

@@ -140,8 +140,8 @@ public final class TaskRows {
      * Adds the row to the tasks or to the corrupt rows. Returns false if the row is skipped; callers ignore the result.
      */
     private boolean add(ResultSet row, boolean withPayloads) throws SQLException {
-        // A row whose encryption key this node lacks is skipped, but is not corrupt. EncryptionKeyScan counts such
-        // rows.
+        // A row whose encryption key this node lacks is skipped, but is not corrupt.
+        // EncryptionKeyScan counts such rows.
         if (row.getString("state").equals(QUARANTINED)
                 || !encryptedColumns.accepts(row.getString(EncryptedColumns.KEY_ID))) {
             return false;

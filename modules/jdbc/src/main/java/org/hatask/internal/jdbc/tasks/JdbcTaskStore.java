@@ -290,9 +290,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         connections.recordWork();
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
-            // The snapshot of the application's transaction may be too old to contain the task that owns an idempotency
-            // key, so the
-            // insertion can also search on another connection.
+            // The snapshot of the application's transaction may be too old to contain the task
+            // that owns an idempotency key, so the insertion can also search on another connection.
             List<TaskRecord> stored =
                     joinable.write(new TaskInsertion(tasks, connections.encryptedColumns(), this::find)::write);
             CommitOrder.register(joinable, tasks, connections.encryptedColumns());

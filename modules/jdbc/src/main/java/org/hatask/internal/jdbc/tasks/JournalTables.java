@@ -274,8 +274,8 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
     /** Deletes the entries of a locked task in a transaction that may belong to the application. */
     static void clear(SqlSession session, String id) throws SQLException {
         if (TaskDialect.of(session).hasGapLocks()) {
-            // At REPEATABLE READ, deleting a missing row locks a range of ids, and the entries of other tasks would
-            // wait.
+            // At REPEATABLE READ, deleting a missing row locks a range of ids,
+            // and the entries of other tasks would wait.
             Map<String, ?> empty = Map.of(
                     "id", id, "content", "", "children", 0, "encryption_key", "", "advanced_by", 0L, "offset", 0L);
             session.update(SAVE_CHECKPOINT.in(session), empty);

@@ -118,8 +118,8 @@ final class NodeApi {
                 .handle((response, failure) -> Optional.ofNullable(response)
                         .filter(received -> codes.contains(received.statusCode()))
                         .map(HttpResponse::body)
-                        // Spring takes a reset connection to the database for a client that has gone, and sends an
-                        // empty response.
+                        // Spring takes a reset connection to the database for a client that has gone,
+                        // and sends an empty response.
                         .filter(body -> !body.isEmpty()));
     }
 

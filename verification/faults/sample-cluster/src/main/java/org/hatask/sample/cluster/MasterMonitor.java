@@ -112,8 +112,8 @@ final class MasterMonitor implements AutoCloseable {
             // The history includes masters that came and went between two polls.
             observation(entry, "node", now, by).ifPresent(this::record);
         }
-        // The role and the master can be read a moment apart, so only a repeated contradiction counts as a second
-        // master.
+        // The role and the master can be read a moment apart,
+        // so only a repeated contradiction counts as a second master.
         String self = body.path("node").path("id").asText();
         boolean claims = "MASTER".equals(body.path("node").path("role").asText());
         boolean contradicts =

@@ -146,8 +146,8 @@ public final class SimulatedCluster {
         for (int round = 0; round < rounds && violation == null; round++) {
             injectingFaults = true;
             longestPause = simulation.chance(0.3) ? Duration.ofMillis(500) : Duration.ofSeconds(8);
-            // The conditions for going back rarely hold among the other faults, so each round also starts with this
-            // fault.
+            // The conditions for going back rarely hold among the other faults,
+            // so each round also starts with this fault.
             Duration lag = simulation.between(Duration.ofMillis(100), SESSION);
             stopReplication(nodes.get(ids.get(simulation.random.nextInt(ids.size()))), lag);
             run(lag);
@@ -208,8 +208,8 @@ public final class SimulatedCluster {
     // ---- rules that must hold at every moment
 
     private void check() {
-        // Checking all partitions at every step would be too slow. A partition is also checked whenever its master
-        // changes.
+        // Checking all partitions at every step would be too slow.
+        // A partition is also checked whenever its master changes.
         checkOnlyMaster(partitions.get((int) (steps % partitions.size())));
         SimulatedNode master = null;
         for (SimulatedNode node : processes) {

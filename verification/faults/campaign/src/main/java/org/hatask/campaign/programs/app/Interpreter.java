@@ -253,8 +253,8 @@ class Interpreter {
         }
 
         private void record(Kind kind, String detail) {
-            // The flag is read after the clock. So an event that is not stopped proves that the attempt was wanted at
-            // its time.
+            // The flag is read after the clock.
+            // So an event that is not stopped proves that the attempt was wanted at its time.
             events.append(new Event(
                     System.nanoTime(),
                     settings.node(),
