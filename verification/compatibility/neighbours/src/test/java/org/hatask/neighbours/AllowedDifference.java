@@ -3,6 +3,7 @@ package org.hatask.neighbours;
 import static org.hatask.neighbours.Neighbour.AWS_PARAMETER_STORE;
 import static org.hatask.neighbours.Neighbour.AWS_S3;
 import static org.hatask.neighbours.Neighbour.DATA_ELASTICSEARCH;
+import static org.hatask.neighbours.Neighbour.EUREKA_THROUGH_A_LIBRARY;
 import static org.hatask.neighbours.Neighbour.GATEWAY_WEBFLUX;
 import static org.hatask.neighbours.Neighbour.NACOS_CONFIG;
 import static org.hatask.neighbours.Neighbour.NACOS_DISCOVERY;
@@ -39,6 +40,10 @@ enum AllowedDifference {
     NO_VERSION_CHECK(
             only(NACOS_DISCOVERY, NACOS_DISCOVERY_ON_BOOT_3, NACOS_CONFIG, AWS_PARAMETER_STORE, SENTINEL),
             "- .*CompatibilityVerifierAutoConfiguration"),
+    CACHES_OF_THE_BALANCERS_STARTER(
+            only(EUREKA_THROUGH_A_LIBRARY),
+            "- .*\\.(CachesEndpoint|LoadBalancerCache)AutoConfiguration",
+            "- endpoint caches(-cache)?"),
     /** A route with {@code lb://} finds no instance in both cases. */
     GATEWAY_FILTER(
             only(GATEWAY_WEBFLUX),

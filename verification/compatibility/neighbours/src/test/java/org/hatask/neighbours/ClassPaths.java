@@ -7,7 +7,6 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -92,7 +91,14 @@ public final class ClassPaths implements WorkspaceReader {
 
     private void write(Context maven, String name, Neighbour.Project project, boolean withStarter)
             throws IOException, RepositoryException {
-        poms.put(name, Files.writeString(OUTPUT.resolve(name + ".pom"), pom(name, project, withStarter)));
+        // In the first place, the starter's versions and exclusions win over others at the same depth.
+        String dependencies = withStarter ? dependencies(List.of(own(project.starter())), "") : "";
+        dependencies += dependencies(project.dependencies, "");
+        if (!project.dependenciesOfLibrary.isEmpty()) {
+            writePom(name + "-library", project, dependencies(project.dependenciesOfLibrary, ""));
+            dependencies += dependencies(List.of(own(name + "-library")), "<type>pom</type>");
+        }
+        writePom(name, project, dependencies);
 
         var session = new DefaultRepositorySystemSession(maven.repositorySystemSession()).setWorkspaceReader(this);
         Artifact application = new DefaultArtifact("org.hatask", name, "pom", version);
@@ -113,13 +119,12 @@ public final class ClassPaths implements WorkspaceReader {
         Files.write(OUTPUT.resolve(name + ".txt"), jars);
     }
 
-    private String pom(String name, Neighbour.Project project, boolean withStarter) {
-        List<String> dependencies = new ArrayList<>(project.dependencies);
-        if (withStarter) {
-            // In the first place, the starter's versions and exclusions win over others at the same depth.
-            dependencies.add(0, "org.hatask:" + project.starter() + ":" + version);
-        }
-        return """
+    private String own(String artifactId) {
+        return "org.hatask:" + artifactId + ":" + version;
+    }
+
+    private void writePom(String name, Neighbour.Project project, String dependencies) throws IOException {
+        String pom = """
                 <project>
                 <modelVersion>4.0.0</modelVersion>
                 <parent>%s<relativePath/></parent>
@@ -131,9 +136,10 @@ public final class ClassPaths implements WorkspaceReader {
                 </project>
                 """.formatted(
                         coordinates("org.springframework.boot:spring-boot-starter-parent:" + project.bootVersion),
-                        coordinates("org.hatask:" + name + ":" + version),
+                        coordinates(own(name)),
                         dependencies(project.boms, "<type>pom</type><scope>import</scope>"),
-                        dependencies(dependencies, ""));
+                        dependencies);
+        poms.put(name, Files.writeString(OUTPUT.resolve(name + ".pom"), pom));
     }
 
     private static String dependencies(List<String> artifacts, String furtherElements) {

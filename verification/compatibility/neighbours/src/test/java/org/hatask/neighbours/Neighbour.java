@@ -22,9 +22,14 @@ enum Neighbour {
             .set("spring.cloud.aws.parameterstore.reload.strategy=refresh")),
     /** Has no BOM of Spring Cloud, so it gets the starter's version on an older Spring Boot. The same holds for {@link #FUNCTION}. */
     AWS_S3(on("4.0.10").web().actuator().aws("s3", "4.0.2")),
-    EUREKA(springCloud("starter-netflix-eureka-client")
+    EUREKA(springCloud("starter-netflix-eureka-client").web().eureka()),
+    /** The load balancer's starter is as deep in the tree as ours, so the exclusions of our starter apply to it. */
+    EUREKA_THROUGH_A_LIBRARY(on("4.2.1")
+            .cloud("2026.0.1")
+            .actuator()
             .web()
-            .set("eureka.client.register-with-eureka=false", "eureka.client.fetch-registry=${registry:false}")),
+            .eureka()
+            .throughLibrary("org.springframework.cloud:spring-cloud-starter-netflix-eureka-client")),
     LOAD_BALANCER(springCloud("starter-loadbalancer").web()),
     CONFIG(springCloud("starter-config").web().set("spring.cloud.config.import-check.enabled=false")),
     OPEN_FEIGN(springCloud("starter-openfeign").web().add("io.github.openfeign:feign-hc5")),
@@ -87,6 +92,10 @@ enum Neighbour {
         final String bootVersion;
         final List<String> boms = new ArrayList<>();
         final List<String> dependencies = new ArrayList<>();
+
+        /** The dependencies of a company's own library, on which the application depends. */
+        final List<String> dependenciesOfLibrary = new ArrayList<>();
+
         final List<String> properties = new ArrayList<>();
 
         Project(String bootVersion) {
@@ -130,6 +139,15 @@ enum Neighbour {
 
         private Project actuator() {
             return boot("actuator");
+        }
+
+        private Project throughLibrary(String dependency) {
+            dependenciesOfLibrary.add(dependency);
+            return this;
+        }
+
+        private Project eureka() {
+            return set("eureka.client.register-with-eureka=false", "eureka.client.fetch-registry=${registry:false}");
         }
 
         private Project nacos(String part, String version) {

@@ -2,7 +2,7 @@ package org.hatask.neighbours;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.hatask.neighbours.Neighbour.EUREKA;
+import static org.hatask.neighbours.Neighbour.EUREKA_THROUGH_A_LIBRARY;
 import static org.hatask.neighbours.Neighbour.GATEWAY_MVC;
 import static org.hatask.neighbours.Neighbour.GATEWAY_WEBFLUX;
 import static org.hatask.neighbours.Neighbour.OPEN_FEIGN;
@@ -163,14 +163,13 @@ class NeighboursTest {
                 .anyMatch(fact -> fact.startsWith("restTemplate: the stub answers"));
     }
 
-    /** Eureka's starter brings that of the load balancer, so the exclusions of our starter apply to it. */
     @Test
-    void aLoadBalancedClientWorksIfOnlyADiscoveryLibraryBringsTheLoadBalancersStarter() throws Exception {
-        assertThat(ClassPaths.read(EUREKA, false).toString()).contains("evictor");
-        assertThat(ClassPaths.read(EUREKA, true).toString()).doesNotContain("evictor");
+    void aLoadBalancedClientWorksIfOnlyALibraryBringsTheLoadBalancersStarter() throws Exception {
+        assertThat(ClassPaths.read(EUREKA_THROUGH_A_LIBRARY, false).toString()).contains("evictor");
+        assertThat(ClassPaths.read(EUREKA_THROUGH_A_LIBRARY, true).toString()).doesNotContain("evictor");
 
         assertThat(describe(
-                        EUREKA,
+                        EUREKA_THROUGH_A_LIBRARY,
                         true,
                         "--eureka.client.should-enforce-fetch-registry-at-init=true",
                         "--registry=true",
