@@ -95,11 +95,13 @@ class RecipeFilesIT {
             String commands = Recipes.block("bash", "kubectl create secret");
             shell("DB_PASSWORD=old\n" + commands);
             String key = secretOf("HA_SECURITY_KEY");
-            shell("DB_PASSWORD=new\n" + commands);
+            shell("DB_PASSWORD=new OPERATOR_HASH='$2y$o' PROMETHEUS_HASH='$2y$p'\n" + commands);
 
             assertThat(Base64.getDecoder().decode(key)).hasSize(32);
             assertThat(secretOf("HA_SECURITY_KEY")).isEqualTo(key);
             assertThat(secretOf("SPRING_DATASOURCE_PASSWORD")).isEqualTo("new");
+            assertThat(secretOf("OPERATOR_HASH")).isEqualTo("$2y$o");
+            assertThat(secretOf("PROMETHEUS_HASH")).isEqualTo("$2y$p");
         }
     }
 

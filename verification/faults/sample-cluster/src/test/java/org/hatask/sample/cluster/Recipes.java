@@ -80,8 +80,19 @@ final class Recipes {
 
     /** Returns the variables that Kubernetes would give to the container. */
     static Map<String, String> podVariables(JsonNode container, String name, String address) {
-        Map<String, String> references =
-                Map.of("metadata.name", name, "status.podIP", address, "key", KEY, "database", "");
+        Map<String, String> references = Map.of(
+                "metadata.name",
+                name,
+                "status.podIP",
+                address,
+                "key",
+                KEY,
+                "database",
+                "",
+                "operator",
+                "",
+                "prometheus",
+                "");
         Map<String, String> variables = new HashMap<>(
                 Map.of("KUBERNETES_SERVICE_HOST", "10.96.0.1", "KUBERNETES_SERVICE_PORT", "443", "HOSTNAME", name));
         for (JsonNode variable : container.path("env")) {
