@@ -12,7 +12,7 @@ groups:
         # All other alerts end when the last node dies. "up" disappears too when service discovery drops the targets, so the
         # first part finds the clusters that had metrics within a day. The second part needs no earlier metrics.
         expr: |
-          (group by (job) (last_over_time(ha_cluster_epoch[1d])) unless on (job) ha_cluster_epoch)
+          (group by (job) (last_over_time(ha_cluster_epoch[1d])) unless group by (job) (ha_cluster_epoch))
           or on () absent(ha_cluster_epoch)
         for: 2m
         labels: {severity: critical}

@@ -136,7 +136,7 @@ class ProductionChecklistTest {
                 aOneOffCommandSubmitsTasksAndExits();
                 theDashboardShowsTheFailedTasks(prometheus);
                 thePrintedScriptWorksThroughTheProxy();
-                assertThat(prometheus.firing()).doesNotContain("HaMetricsMissing");
+                await().untilAsserted(() -> assertThat(prometheus.firing()).doesNotContain("HaMetricsMissing"));
 
                 n1.kill();
                 n2.kill();

@@ -30,6 +30,7 @@ import org.hatask.TaskKey;
 import org.hatask.integration.TaskOperator;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.support.Extended;
 import org.hatask.support.metrics.Documented;
@@ -460,10 +461,11 @@ class MetricsTest {
                             .extracting(sample -> sample.labels().get(label))
                             .contains(value.split("\\|"));
                 } else if (label.equals("outcome")) {
-                    assertThat(value.toUpperCase(Locale.ROOT))
-                            .isIn(Stream.of(TaskObserver.CallResult.values())
-                                    .map(Enum::name)
-                                    .toList());
+                    Enum<?>[] outcomes = selector.name().startsWith("ha_task_executions")
+                            ? Outcome.OutcomeKind.values()
+                            : TaskObserver.CallResult.values();
+                    assertThat(Stream.of(outcomes).map(Enum::name))
+                            .contains(value.toUpperCase(Locale.ROOT).split("\\|"));
                 }
                 assertThat(samples)
                         .allSatisfy(sample -> assertThat(sample.labels()).containsKey(label));
