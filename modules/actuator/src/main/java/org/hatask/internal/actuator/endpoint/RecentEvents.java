@@ -141,8 +141,8 @@ public final class RecentEvents implements ClusterListener {
     /**
      * Classifies a departure. In a graceful shutdown, a node announces the shutdown, hands over its masterships and
      * stays reachable. This node may miss the announcement, but a node that was still a master or was unreachable did
-     * not shut down gracefully. Neither did a node that accepts tasks and has no link with this node, because a node without a link
-     * announces its shutdown for two polls of the store.
+     * not shut down gracefully. The same holds for a node that accepts tasks and has no link with this node: it
+     * announces its shutdown for two polls of the store, so this node would have seen that.
      */
     private HaReport.Departure departure(Node node, ClusterView before) {
         if (node.state() == NodeState.DRAINING || leaving.test(node)) {
@@ -151,8 +151,8 @@ public final class RecentEvents implements ClusterListener {
         Master last = before.master() != null ? before.master() : before.formerMaster();
         boolean wasMaster = (last != null && last.is(node))
                 || before.assignment().leaders().stream().anyMatch(leader -> leader.is(node));
-        boolean isWorkerWithoutLink = node.acceptsTasks() && !before.self().canCall(node);
-        return wasMaster || isWorkerWithoutLink || unreachableSince.containsKey(node.incarnation())
+        boolean acceptsTasksWithoutLink = node.acceptsTasks() && !before.self().canCall(node);
+        return wasMaster || acceptsTasksWithoutLink || unreachableSince.containsKey(node.incarnation())
                 ? HaReport.Departure.VANISHED
                 : HaReport.Departure.UNKNOWN;
     }
