@@ -277,6 +277,13 @@ class ProductionChecklistTest {
             assertThat(get(path, OPERATOR).statusCode()).as(path).isEqualTo(200);
         }
         assertThat(get("/actuator/prometheus", "").statusCode()).isEqualTo(401);
+        HttpResponse<String> withoutToken = HTTP.send(request("/actuator/ha/durable", OPERATOR)
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString("{}"))
+                .build());
+        assertThat(withoutToken.statusCode())
+                .as("curl takes a redirect to the login for a success")
+                .isEqualTo(403);
         assertThat(get("/orders", OPERATOR).headers().firstValue("Location").orElseThrow())
                 .contains("/login");
         assertThat(get("/ha", OPERATOR).headers().allValues("Set-Cookie"))
@@ -287,6 +294,10 @@ class ProductionChecklistTest {
 
     /** Requests a path through the proxy as a browser does. The login is {@code name:password}, or empty. */
     private HttpResponse<String> get(String path, String login) throws Exception {
+        return HTTP.send(request(path, login).build());
+    }
+
+    private HttpRequest.Builder request(String path, String login) {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + proxyPort + path))
                 .header("Accept", "text/html, */*");
         if (!login.isEmpty()) {
@@ -294,7 +305,7 @@ class ProductionChecklistTest {
                     "Authorization",
                     "Basic " + HttpHeaders.encodeBasicAuth(login.split(":")[0], passwordOf(login), UTF_8));
         }
-        return HTTP.send(request.build());
+        return request;
     }
 
     private void theConsoleSendsCommandsThroughTheProxy() throws IOException {

@@ -93,7 +93,7 @@ class RecipeFilesIT {
                     .contains("unknown field");
 
             String commands = Recipes.block("bash", "kubectl create secret");
-            shell("DB_PASSWORD=old\n" + commands);
+            shell("DB_PASSWORD=old OPERATOR_HASH=old PROMETHEUS_HASH=old\n" + commands);
             String key = secretOf("HA_SECURITY_KEY");
             shell("DB_PASSWORD=new OPERATOR_HASH='$2y$o' PROMETHEUS_HASH='$2y$p'\n" + commands);
 
