@@ -119,6 +119,8 @@ class ShopProcessesIT {
             assertThat(process.log()).contains("restartedMain");
             assertThat(here.getBean(Shop.class).order(new Order("tea", 2))).isEqualTo("2 tea by dev");
             Map<Long, String> before = threads(port);
+            // All engines of a JVM share this thread, so it stays if a restart takes less than its idle second.
+            before.values().remove("ha-timeout");
             assertThat(before.values()).anyMatch(name -> name.startsWith("ha-link-timer-"));
 
             for (int restart = 1; restart <= 2; restart++) {
