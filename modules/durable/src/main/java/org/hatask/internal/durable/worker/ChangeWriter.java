@@ -143,10 +143,11 @@ final class ChangeWriter implements AutoCloseable {
      * Queues a change whose success is logged. A callback on the future could not do that: Datadog's agent runs it in the trace of the
      * thread that has registered it, which may be the trace of an unrelated request.
      *
-     * @param log runs on the writer's thread if the change is written, before the future completes
+     * @param onWritten runs on the writer's thread if the change is written, before the future completes
      */
-    CompletableFuture<WriteResult> change(ClaimedTask claimed, UnaryOperator<TaskRecord> transition, Runnable log) {
-        return add(new PendingChange(claimed, transition, null, log));
+    CompletableFuture<WriteResult> change(
+            ClaimedTask claimed, UnaryOperator<TaskRecord> transition, Runnable onWritten) {
+        return add(new PendingChange(claimed, transition, null, onWritten));
     }
 
     /** Queues the progress or a checkpoint of the task, with the same result as {@link #change}. */
