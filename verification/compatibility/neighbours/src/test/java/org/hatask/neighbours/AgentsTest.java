@@ -48,6 +48,7 @@ class AgentsTest {
     private static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
     private static final String HIKARI = "com.zaxxer.hikari.HikariDataSource";
     private static final String OWN_SCOPE = "org.hatask";
+    private static final String AGENT_LOG = "agent-log";
     private static final TestHttp HTTP = new TestHttp();
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -138,7 +139,7 @@ class AgentsTest {
                         .allMatch(field -> own.path(field).equals(line.path(field))));
     }
 
-    private void checkSpans() {
+    private void checkSpans() throws IOException {
         List<Span> spans = spans();
         assertThat(spans).extracting(Span::service).containsOnly("shop");
         assertThat(spans)
@@ -218,6 +219,7 @@ class AgentsTest {
             }
         }
         assertThat(agents).hasSize(2);
+        Path directory = Files.createTempDirectory(setup + "-");
         return JavaProcess.mainClass(TracedApplication.class.getName())
                 .name(setup + "-" + index)
                 .classPath(classPath)
@@ -229,7 +231,8 @@ class AgentsTest {
                         "-Dotel.traces.exporter=logging-otlp",
                         "-Dotel.metrics.exporter=none",
                         "-Dotel.logs.exporter=none")
-                .logFile(Files.createTempDirectory(setup + "-").resolve("log"))
+                .logFile(directory.resolve("log"))
+                .errorFile(directory.resolve(AGENT_LOG))
                 .arguments(
                         "--logging.structured.format.console=logstash",
                         "--spring.datasource.url=" + database.url(),
@@ -270,9 +273,13 @@ class AgentsTest {
         return Integer.parseInt(failure.get("stack_trace").asText().replaceFirst("(?s).*?broken (\\d+).*", "$1"));
     }
 
-    private List<Span> spans() {
+    private List<Span> spans() throws IOException {
+        List<JsonNode> exports = new ArrayList<>();
+        for (JavaProcess node : nodes) {
+            exports.addAll(jsonIn(Files.readString(node.logFile().resolveSibling(AGENT_LOG))).toList());
+        }
         List<Span> spans = new ArrayList<>();
-        lines().filter(line -> line.has("scopeSpans")).forEach(export -> {
+        exports.stream().filter(line -> line.has("scopeSpans")).forEach(export -> {
             String service = attribute(export.get("resource"), "service.name");
             for (JsonNode scope : export.get("scopeSpans")) {
                 for (JsonNode span : scope.get("spans")) {
@@ -298,10 +305,13 @@ class AgentsTest {
         return "";
     }
 
-    /** Returns the JSON in the logs. The agent writes a prefix before its spans. */
     private Stream<JsonNode> lines() {
-        return nodes.stream()
-                .flatMap(node -> node.log().lines())
+        return nodes.stream().flatMap(node -> jsonIn(node.log()));
+    }
+
+    /** The agent writes a prefix before its spans. */
+    private static Stream<JsonNode> jsonIn(String log) {
+        return log.lines()
                 .filter(line -> line.contains("{\"") && line.endsWith("}"))
                 .flatMap(line -> parse(line.substring(line.indexOf("{\""))));
     }

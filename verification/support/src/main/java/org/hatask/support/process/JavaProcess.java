@@ -405,6 +405,12 @@ public final class JavaProcess implements AutoCloseable {
             return this;
         }
 
+        /** Appends standard error to its own file. In the log file, a line of one stream can split a long line of the other. */
+        public Builder errorFile(Path file) {
+            this.errors = Redirect.appendTo(file.toFile());
+            return this;
+        }
+
         /**
          * Makes the child ignore SIGINT. A terminal sends that signal to all processes of a command at once, which would prevent this JVM
          * from stopping its children in order. On Windows, the child has its own console, which Ctrl-C does not reach.
