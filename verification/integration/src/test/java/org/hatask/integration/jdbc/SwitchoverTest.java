@@ -174,7 +174,7 @@ class SwitchoverTest {
 
                 // Skips the pauses, which would take half an hour.
                 await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> {
-                    endPauses(database, FAILURES);
+                    endPauses(tasks, database, FAILURES);
                     assertThat(database.queryForList(
                                     "SELECT task FROM ha_task WHERE state = 'RETRY_WAIT' AND failures = " + FAILURES,
                                     String.class))
@@ -199,7 +199,7 @@ class SwitchoverTest {
                 former.kill();
 
                 await().untilAsserted(() -> {
-                    endPauses(database, Integer.MAX_VALUE);
+                    endPauses(tasks, database, Integer.MAX_VALUE);
                     assertThat(database.queryForList("SELECT state FROM ha_task_history", String.class))
                             .hasSize(7)
                             .containsOnly("SUCCEEDED");
@@ -261,10 +261,14 @@ class SwitchoverTest {
                 .untilAsserted(() -> tasks.prepare("jobs." + name, arguments).submit());
     }
 
-    private static void endPauses(JdbcTemplate database, int belowFailures) {
-        database.update(
-                "UPDATE ha_task SET due_at = UTC_TIMESTAMP(), avoid_until = NULL WHERE state = 'RETRY_WAIT' AND failures < ?",
-                belowFailures);
+    /** An update of {@code due_at} would not reach the lane of an ordered task. A due task is left out, because it may fail meanwhile. */
+    private static void endPauses(HaTasks tasks, JdbcTemplate database, int belowFailures) {
+        database.queryForList(
+                        "SELECT id FROM ha_task WHERE state = 'RETRY_WAIT' AND failures < ? AND due_at > UTC_TIMESTAMP(3)",
+                        String.class,
+                        belowFailures)
+                .forEach(tasks::runNow);
+        database.update("UPDATE ha_task SET avoid_until = NULL WHERE state = 'RETRY_WAIT'");
     }
 
     private static Stream<HikariDataSource> pools(TestNodes nodes) {
