@@ -411,6 +411,11 @@ public abstract class FlowControlConformanceTest {
         for (int i = 0; i < 200; i++) {
             submit(1, "mail", "large" + i % 2, 0);
         }
+        // A fast machine makes many calls in one millisecond, and none of these is the newest.
+        Instant later = store.now().plusMillis(2);
+        Awaitility.await()
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> store.now().isAfter(later));
         submit(1, "mail", "small", 0);
 
         assertThat(keys(claim(3))).contains("small");
