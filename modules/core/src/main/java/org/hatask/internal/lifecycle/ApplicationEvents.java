@@ -62,7 +62,7 @@ final class ApplicationEvents implements AutoCloseable {
             publisher.publishEvent(event);
             currentEvent = null;
             problems.clear(PROBLEM_KEY);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) { // A listener in Kotlin can throw a checked exception.
             currentEvent = null;
             log.error(
                     "An application event listener failed on {}; later events are still delivered."

@@ -102,7 +102,7 @@ final class RoleReadiness implements ClusterListener {
     private void publishOrLog() {
         try {
             publishIfChanged();
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             log.error(
                     "A listener for the readiness of this node failed. Fix the listener that the stack trace shows", e);
         }

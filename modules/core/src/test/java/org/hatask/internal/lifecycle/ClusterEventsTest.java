@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -19,6 +20,9 @@ import org.hatask.internal.health.NodeCondition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.commons.util.ExceptionUtils;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -41,6 +45,10 @@ class ClusterEventsTest {
         }
         if (event instanceof MasterGainedEvent gained && gained.epoch() == 7) {
             throw new NoClassDefFoundError("deliberate");
+        }
+        if (event instanceof MasterGainedEvent gained && gained.epoch() == 8) {
+            // A listener in Kotlin can throw a checked exception.
+            ExceptionUtils.throwAsUncheckedException(new IOException("deliberate"));
         }
     }
 
@@ -133,13 +141,14 @@ class ClusterEventsTest {
         assertThat(((MasterGainedEvent) received.get(2)).epoch()).isEqualTo(3);
     }
 
-    @Test
-    void aListenerFailureIsReportedAndDoesNotStopTheDeliveryOfEvents() {
-        events.onGained(7);
+    @ParameterizedTest
+    @ValueSource(longs = {7, 8})
+    void aListenerFailureIsReportedAndDoesNotStopTheDeliveryOfEvents(long epoch) {
+        events.onGained(epoch);
         await().atMost(BOUND).until(() -> problems.summary() != null);
         assertThat(problems.summary()).contains("failed on").contains("deliberate");
 
-        events.onLost(7, "test");
+        events.onLost(epoch, "test");
 
         await().atMost(BOUND).until(() -> received.size() == 2 && problems.summary() == null);
     }

@@ -188,7 +188,7 @@ public final class FairPool {
             try {
                 currentJob.set(job);
                 job.body.run();
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) { // Code in Kotlin can throw a checked exception.
                 release(job);
                 log.error(
                         "Unexpected error on a thread of task {}; the thread continues."

@@ -3,6 +3,7 @@ package org.hatask.internal.execute.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -11,6 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.hatask.internal.supervision.EngineThreads;
 import org.junit.jupiter.api.Test;
+import org.junit.platform.commons.util.ExceptionUtils;
 
 class CallbackThreadsTest {
 
@@ -21,9 +23,7 @@ class CallbackThreadsTest {
     @Test
     void serialJobsRunInOrderAlsoAfterOneHasThrownAndAcrossAClose() {
         CallbackThreads threads = CallbackThreads.serial("test-");
-        threads.execute(() -> {
-            throw new IllegalStateException("from the test");
-        });
+        threads.execute(() -> ExceptionUtils.throwAsUncheckedException(new IOException("from the test")));
         IntStream.range(0, 1000).forEach(number -> threads.execute(() -> done.add(number)));
         threads.close();
         IntStream.range(1000, 2000).forEach(number -> threads.execute(() -> done.add(number)));
