@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.IdleSleep;
+import org.hatask.internal.supervision.TraceContext;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,7 +72,8 @@ final class ApplicationFitness implements ApplicationListener<AvailabilityChange
 
     private void poll(ReadinessGroup group) {
         pollingSince = System.nanoTime();
-        try {
+        // Under a Java agent, the query of an indicator would otherwise start a trace in each poll.
+        try (TraceContext.Scope scope = TraceContext.unsampled().open()) {
             indicatorProblem = group.check().entrySet().stream()
                     .filter(status ->
                             !IGNORED_INDICATORS.contains(status.getKey()) && BAD_STATUSES.contains(status.getValue()))

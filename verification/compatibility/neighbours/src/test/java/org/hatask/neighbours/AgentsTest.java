@@ -241,8 +241,11 @@ class AgentsTest {
                         "--spring.datasource.type=" + (index == 0 ? HIKARI : "org.postgresql.ds.PGSimpleDataSource"),
                         "--server.address=127.0.0.1",
                         "--server.port=" + ports[index],
-                        "--management.endpoints.web.exposure.include=ha",
+                        "--management.endpoints.web.exposure.include=health,ha",
                         "--management.endpoint.ha.access=unrestricted",
+                        // HA Task polls this group, whose indicator runs the query.
+                        "--management.endpoint.health.group.readiness.include=db",
+                        "--spring.datasource.hikari.connection-test-query=SELECT 1",
                         "--ha.cluster=" + setup,
                         "--ha.coordination.type=jdbc",
                         "--ha.jdbc.initialize-schema=always",
