@@ -105,13 +105,10 @@ public final class TaskDefinitionFactory {
                     "Make the methods public. Give an inherited method, or one that Spring calls, its own @HaTask.");
         }
         for (Method method : canListMethods(beanClass) ? beanClass.getDeclaredMethods() : new Method[0]) {
-            // The real implementation of an interface can make the method a task, although its mock or its client is
-            // none. Compares names, because compilers copy the annotation to the methods that they generate for a task.
+            // Compares names, because compilers copy the annotation to the methods that they generate for a task.
             if (!method.isSynthetic()
                     && BalanceSettings.hasKey(method)
-                    && !ClassUtils.getInterfaceMethodIfPossible(method, beanClass)
-                            .getDeclaringClass()
-                            .isInterface()
+                    && !hasKeyInInterface(method, beanClass)
                     && taskMethods(beanClass).stream()
                             .noneMatch(task -> task.getName().equals(method.getName()))) {
                 throw new InvalidTaskException(
@@ -119,6 +116,12 @@ public final class TaskDefinitionFactory {
                         "Add @HaTask to the method, or remove @TaskKey.");
             }
         }
+    }
+
+    /** The real implementation of such an interface can make the method a task, although its mock or its client is none. */
+    private static boolean hasKeyInInterface(Method method, Class<?> beanClass) {
+        Method declared = ClassUtils.getInterfaceMethodIfPossible(method, beanClass);
+        return declared.getDeclaringClass().isInterface() && BalanceSettings.hasKey(declared);
     }
 
     /** Returns the methods that are declared as tasks, without validating them. */

@@ -104,13 +104,15 @@ public final class TaskRegistrar {
         for (String beanName : beans.getBeanNamesForType(Object.class, true, false)) {
             // The tasks of a scoped bean are registered under the name of its proxy.
             Class<?> type = ScopedProxyUtils.isScopedTarget(beanName) ? null : typeOf(beanName);
-            if (type != null && beans.findAnnotationOnBean(definitionName(beanName), MasterOnly.class, false) == null) {
+            if (type == null) {
+                continue;
+            }
+            if (beans.findAnnotationOnBean(definitionName(beanName), MasterOnly.class, false) == null) {
                 onEveryNode.add(type);
             }
-            if (type != null) {
-                TaskDefinitionFactory.refuseIgnoredAnnotations(beanName, type, processor.hasTasks(type));
-            }
-            if (type == null || !processor.hasTasks(type)) {
+            boolean hasTasks = processor.hasTasks(type);
+            TaskDefinitionFactory.refuseIgnoredAnnotations(beanName, type, hasTasks);
+            if (!hasTasks) {
                 continue;
             }
             Object bean = existingInstance(beanName);

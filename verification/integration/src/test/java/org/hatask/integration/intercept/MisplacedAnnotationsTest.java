@@ -71,6 +71,15 @@ class MisplacedAnnotationsTest {
         public void book(@TaskKey String account) {}
     }
 
+    interface Bank {
+        void book(String account);
+    }
+
+    static class KeyInImplementation implements Bank {
+        @Override
+        public void book(@TaskKey String account) {}
+    }
+
     record Order(@TaskKey String account) {}
 
     static class KeyInRecord {
@@ -87,6 +96,7 @@ class MisplacedAnnotationsTest {
         "BehindInterfaceProxy, declares no bean",
         "NoPublicMethod, applies to none of its methods",
         "KeyWithoutTask, but is no task",
+        "KeyInImplementation, but is no task",
         "KeyInRecord, in which @TaskKey has no effect"
     })
     void theStartupFails(String type, String message) throws ClassNotFoundException {
