@@ -41,22 +41,22 @@ public record ComponentScanner(
 
     /** @throws InvalidMasterOnlyException if a declaration is invalid */
     List<ComponentDefinition> scan() {
+        MasterOnlyValidator validator = new MasterOnlyValidator(beans);
         List<ComponentDefinition> found = new ArrayList<>();
         for (String name : candidates(beans)) {
             // For any other bean, typeOf could create a lazy FactoryBean.
             Class<?> known = AopUtils.isAopProxy(beans.getSingleton(name)) ? typeOf(name) : beans.getType(name, false);
-            new MasterOnlyValidator(beans).checkMethods(ComponentPostProcessor.publicName(name), known);
+            validator.checkMethods(ComponentPostProcessor.publicName(name), known);
             MasterOnly annotation = processor.annotation(name);
             if (annotation != null) {
                 Class<?> type = typeOf(name);
                 // Cold standby has validated its beans before changing their scope.
                 if (!ColdStandby.SCOPE.equals(beans.getBeanDefinition(name).getScope())) {
-                    new MasterOnlyValidator(beans)
-                            .check(ComponentPostProcessor.publicName(name), type, beans.getMergedBeanDefinition(name));
+                    validator.check(ComponentPostProcessor.publicName(name), type, beans.getMergedBeanDefinition(name));
                 }
                 // The property decides, because a standalone node of such an application has no cold standby.
                 if (type != null && !resolve("${ha.standby:}").strip().equalsIgnoreCase("cold")) {
-                    MasterOnlyValidator.warnIfNothingToStart(name, type, beans.getMergedBeanDefinition(name));
+                    MasterOnlyValidator.warnIfIneffective(name, type, beans.getMergedBeanDefinition(name));
                 }
                 processor.requireGuard(name);
                 found.add(define(

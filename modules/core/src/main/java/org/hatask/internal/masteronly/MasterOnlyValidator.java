@@ -29,6 +29,7 @@ import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.CommandLineRunner;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.Lifecycle;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
@@ -93,10 +94,11 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
             "org.springframework.boot.context.properties.ConfigurationProperties",
             "holds configuration properties, which every node needs");
 
-    /** The listener annotations of messaging libraries are annotated with this annotation, except that of RocketMQ. */
+    /** The listener annotations of messaging libraries are annotated with this annotation, except those of RocketMQ. */
     private static final String MESSAGE_MAPPING = "org.springframework.messaging.handler.annotation.MessageMapping";
 
     private static final String ROCKETMQ_LISTENER = "org.apache.rocketmq.spring.annotation.RocketMQMessageListener";
+    private static final String ROCKETMQ_5_LISTENER = "org.apache.rocketmq.client.annotation.RocketMQMessageListener";
 
     /** The packages of the listener annotations that {@link MessageListeners} supports. */
     private static final Set<String> SUPPORTED_LISTENERS = Set.of(
@@ -105,8 +107,8 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
             "org.springframework.amqp.rabbit.annotation");
 
     private static final String CONSUMER_REMEDY =
-            "Remove @MasterOnly from this bean, and switch off the automatic start of its"
-                    + " consumer. Then start and stop the consumer in a SmartLifecycle that has @MasterOnly.";
+            "Declare the consumer outside of any bean with @MasterOnly, and so that it does not start by itself."
+                    + " Then start and stop the consumer in a SmartLifecycle that has @MasterOnly.";
 
     private static final List<String> INIT_ANNOTATIONS =
             List.of("jakarta.annotation.PostConstruct", "javax.annotation.PostConstruct");
@@ -187,11 +189,12 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                         ((RootBeanDefinition) beans.getMergedBeanDefinition(name)).getResolvedFactoryMethod()));
     }
 
-    /** Warns about a bean whose work the master does not start. Its tasks may be marked for a cold standby. */
-    static void warnIfNothingToStart(String name, Class<?> type, BeanDefinition definition) {
-        if (hasEndpoint(type, definition)) {
+    /** Warns about a bean whose work the master does not start. A bean with tasks may be marked only for a cold standby, so that is no mistake. */
+    static void warnIfIneffective(String name, Class<?> type, BeanDefinition definition) {
+        if (hasUncontrolledEndpoint(type, definition)) {
             log.warn(
-                    "The @MasterOnly bean '{}' declares an endpoint of Spring Integration, which runs on every node. {}",
+                    "The @MasterOnly bean '{}' declares an endpoint of Spring Integration, which runs on every node,"
+                            + " or with autoStartup = \"false\" on none. {}",
                     name,
                     CONSUMER_REMEDY);
             return;
@@ -221,15 +224,19 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
         }
     }
 
-    /** Returns whether an annotation such as {@code @InboundChannelAdapter} declares an endpoint that starts by itself. */
-    private static boolean hasEndpoint(Class<?> type, BeanDefinition definition) {
+    /**
+     * Returns whether an annotation such as {@code @InboundChannelAdapter} declares an endpoint that does not follow the master. Only a
+     * {@code SmartLifecycle} may start its own endpoint, because the sources of that library are a {@code Lifecycle} that does not.
+     */
+    private static boolean hasUncontrolledEndpoint(Class<?> type, BeanDefinition definition) {
         Stream<MergedAnnotation<Annotation>> ofBeanMethod = Stream.ofNullable(
                         ((RootBeanDefinition) definition).getResolvedFactoryMethod())
                 .flatMap(method -> MergedAnnotations.from(method).stream());
         return Stream.concat(annotations(type), ofBeanMethod)
                 .filter(found -> found.getType().getPackageName().equals("org.springframework.integration.annotation"))
                 .flatMap(found -> found.getValue("autoStartup", String.class).stream())
-                .anyMatch(autoStartup -> !autoStartup.equalsIgnoreCase("false"));
+                .anyMatch(autoStartup ->
+                        !autoStartup.equalsIgnoreCase("false") || !SmartLifecycle.class.isAssignableFrom(type));
     }
 
     /** Returns the annotations of the class and of its methods. */
@@ -248,7 +255,7 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
         return annotations(type)
                 .map(found -> switch (found.getType().getName()) {
                     case MESSAGE_MAPPING -> found.getMetaSource();
-                    case ROCKETMQ_LISTENER -> found;
+                    case ROCKETMQ_LISTENER, ROCKETMQ_5_LISTENER -> found;
                     default -> null;
                 })
                 .filter(Objects::nonNull)

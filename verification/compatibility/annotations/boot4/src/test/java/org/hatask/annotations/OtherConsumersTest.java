@@ -78,8 +78,12 @@ class OtherConsumersTest {
     @RocketMQMessageListener(topic = "orders", consumerGroup = "shop")
     static class Rocket {}
 
+    @MasterOnly
+    @org.apache.rocketmq.client.annotation.RocketMQMessageListener(topic = "orders", consumerGroup = "shop")
+    static class Rocket5 {}
+
     @ParameterizedTest
-    @CsvSource({"Sqs, @SqsListener", "Rocket, @RocketMQMessageListener"})
+    @CsvSource({"Sqs, @SqsListener", "Rocket, @RocketMQMessageListener", "Rocket5, @RocketMQMessageListener"})
     void aListenerOfAnotherLibraryFailsTheStartup(String type, String annotation) throws ClassNotFoundException {
         node.withBean(Class.forName(getClass().getName() + "$" + type))
                 .run(context -> assertThat(context).getFailure().hasMessageContainingAll(annotation, "SmartLifecycle"));
@@ -129,6 +133,13 @@ class OtherConsumersTest {
             lifecycle.setMethodName("read");
             return lifecycle;
         }
+
+        @Bean
+        @MasterOnly
+        @InboundChannelAdapter(channel = "nullChannel", autoStartup = "false", poller = @Poller(fixedDelay = "1000"))
+        MethodInvokingMessageSource idleSource() {
+            return source();
+        }
     }
 
     @Test
@@ -141,6 +152,7 @@ class OtherConsumersTest {
                                 "'chat' has no lifecycle",
                                 "'adapter' declares an endpoint",
                                 "'source' declares an endpoint",
+                                "'idleSource' declares an endpoint",
                                 "'flow' is not started")));
     }
 

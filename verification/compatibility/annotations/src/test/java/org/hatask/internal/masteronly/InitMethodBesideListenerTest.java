@@ -38,7 +38,7 @@ class InitMethodBesideListenerTest {
     @ParameterizedTest
     @ValueSource(classes = {WithoutListener.class, Jms.class, Rabbit.class, Kafka.class})
     void anInitMethodCausesAWarningOnlyWithoutAMessageListener(Class<?> type, CapturedOutput output) {
-        MasterOnlyValidator.warnIfNothingToStart("consumer", type, new RootBeanDefinition(type));
+        MasterOnlyValidator.warnIfIneffective("consumer", type, new RootBeanDefinition(type));
 
         assertThat(output.getAll().contains("has an init method")).isEqualTo(type == WithoutListener.class);
     }
