@@ -37,8 +37,8 @@ public interface JdbcFence {
 
     /**
      * Passes the default fence with the epoch of the task or {@link org.hatask.MasterOnly} bean that runs on this thread, in the
-     * current transaction. A task or bean
-     * with a group passes the fence of its partition, because each partition has its own master and its own epochs.
+     * current transaction. A task or bean with a group passes the fence of its partition,
+     * because each partition has its own master and its own epochs.
      *
      * <p>The default fence is named after {@code ha.cluster}, and the fence of a partition is named like {@code <cluster>/accounts/17}.
      * With {@code ha.standalone=true}, this method uses {@link #NO_CLUSTER} and also works outside of a task. With the topology {@code

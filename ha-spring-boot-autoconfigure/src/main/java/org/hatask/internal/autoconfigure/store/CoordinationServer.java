@@ -24,9 +24,8 @@ import org.springframework.util.StringUtils;
 
 /**
  * The ZooKeeper that this node uses. This is an external ensemble (a group of ZooKeeper servers),
- * or the <em>development server</em>: one embedded server that the
- * nodes of one machine share if nothing is configured. Only this record uses the module {@code ha-zookeeper}, which
- * an application may exclude.
+ * or the <em>development server</em>: one embedded server that the nodes of one machine share if nothing is configured.
+ * Only this record uses the module {@code ha-zookeeper}, which an application may exclude.
  *
  * @param connectString the addresses of the servers
  * @param login the credentials for the development server; null for an external ensemble

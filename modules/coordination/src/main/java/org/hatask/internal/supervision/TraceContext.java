@@ -37,7 +37,7 @@ public sealed class TraceContext {
         return HAS_API ? WithApi.ofThread() : WITHOUT_API;
     }
 
-    /** Returns a context without a span. */
+    /** Returns the context of the current thread without its span. The baggage stays. */
     public static TraceContext none() {
         return HAS_API ? WithApi.withoutSpan() : WITHOUT_API;
     }

@@ -31,10 +31,10 @@ public record WaitRules(
     /**
      * Returns rules that follow the changes of the cluster.
      *
-     * @param manualPromotion whether only an operator appoints the master, so that there are no elections
+     * @param manualElection whether only an operator appoints the master, so that there are no elections
      */
     public static WaitRules of(
-            ClusterState cluster, LinkTransport links, Duration electionWait, boolean manualPromotion) {
+            ClusterState cluster, LinkTransport links, Duration electionWait, boolean manualElection) {
         AtomicReference<@Nullable Long> lastStop = new AtomicReference<>();
         LabelledNodeWatch labelledNodes = new LabelledNodeWatch(electionWait, System::nanoTime);
         cluster.addListener((before, after) -> {
@@ -44,7 +44,7 @@ public record WaitRules(
             }
             labelledNodes.update(after);
         });
-        MasterWaitPolicy policy = manualPromotion
+        MasterWaitPolicy policy = manualElection
                 ? MasterWaitPolicy.manual(
                         node -> !node.isSameProcessAs(cluster.view().self()) && links.isGone(node))
                 : MasterWaitPolicy.ELECTED;

@@ -365,6 +365,7 @@ public final class Drains {
         }
         HandOver handOver = handOvers.get(partition);
         if (handOver == null || handOver.epoch() != epoch) {
+            // Without a hand-over, only a shutdown restricts a stored task.
             return shutdown == null || isAwaited;
         }
         Drain drain = handOver.drain();

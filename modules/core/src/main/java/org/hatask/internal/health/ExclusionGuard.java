@@ -25,7 +25,7 @@ final class ExclusionGuard {
      *
      * @param sickSince when failure detection began to exclude the node; null if the node is not sick
      * @param slowSince when the node became slow; null if it is not slow
-     * @param slowness the finding that the node is slow, or null
+     * @param slowness the finding that the node is slow, or null. A reported finding can outlast {@code slowSince}
      */
     record ExclusionCandidate(
             String incarnation,

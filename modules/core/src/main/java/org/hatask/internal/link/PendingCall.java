@@ -21,8 +21,7 @@ final class PendingCall {
 
     /**
      * The header with the placement, which is the group and the key parameter by which the caller chose the partition.
-     * Sent only for tasks with
-     * a group.
+     * Sent only for tasks with a group.
      */
     static final String PLACEMENT = "ha-placement";
 

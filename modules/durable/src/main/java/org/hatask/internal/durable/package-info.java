@@ -12,9 +12,10 @@
  *   <li>{@code ManualRuntime.TestMode} has a task store too, but runs a task only when a test asks for it.
  * </ul>
  *
- * <p>The classes have no circle. From the top: {@code TaskManager} creates the modes and their users. The API, the commands and the reads use {@code
- * CurrentMode}, which leads to the running mode, or acts without one. All of them get the store from {@code TaskStoreAccess}. So a
- * submission flows from {@code DurableTasks} to the store, and then through {@code CurrentMode} to the wake-up of a node.
+ * <p>The classes have no circle. From the top: {@code TaskManager} creates the modes and their users.
+ * The API, the commands and the reads use {@code CurrentMode}, which leads to the running mode, or acts without one.
+ * All of them get the store from {@code TaskStoreAccess}.
+ * So a submission flows from {@code DurableTasks} to the store, and then through {@code CurrentMode} to the wake-up of a node.
  */
 @NullMarked
 package org.hatask.internal.durable;

@@ -229,9 +229,8 @@ public class HaEndpoint {
 
     /**
      * Returns the details of one subject, or null (404) if the section or the subject is unknown.
-     * {@code durable/{id}} returns a durable task
-     * with its attempts. {@code groups/{name}} returns the master of each partition. {@code batches/{id}} returns a batch
-     * with its failed tasks. {@code schedules/{task}} returns a schedule with its attempts.
+     * {@code durable/{id}} returns a durable task with its attempts. {@code groups/{name}} returns the master of each partition.
+     * {@code batches/{id}} returns a batch with its failed tasks. {@code schedules/{task}} returns a schedule with its attempts.
      *
      * @param subject the name of the task or group, or the id of the durable task or batch
      * @param after the value {@code next} of the previous response for a batch

@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defines the state machine of a durable task. Each method returns a new record, and is used as a rule of the
- * {@link TaskStore}. The store itself makes the
- * transition {@link TaskRecord#claimedBy}.
+ * {@link TaskStore}. The store itself makes the transition {@link TaskRecord#claimedBy}.
  *
  * <p>A task waits as PENDING, or as RETRY_WAIT after a failed or snoozed attempt. A claim starts an attempt and makes the task
  * RUNNING. SUCCEEDED, FAILED and CANCELLED are final. A PARKED task waits for an operator. The <em>worker</em> is the node that has
