@@ -41,6 +41,7 @@ class GeneratedFleetTest {
     /** Places beyond the slots need calls of at most this duration. */
     private static final long QUICK_CALL = 50 * MILLI;
 
+    /** The pauses have no jitter, because Resilience4j takes no seed for it, and a seed must always give the same run. */
     @SuppressWarnings("unused")
     static class Computation {
 
@@ -49,12 +50,12 @@ class GeneratedFleetTest {
             return null;
         }
 
-        @HaTask(timeout = "5h", retry = @Retry(maxAttempts = 9))
+        @HaTask(timeout = "5h", retry = @Retry(maxAttempts = 9, jitter = 0))
         public CompletableFuture<Void> retried() {
             return null;
         }
 
-        @HaTask(timeout = "5h", retry = @Retry(maxAttempts = 3))
+        @HaTask(timeout = "5h", retry = @Retry(maxAttempts = 3, jitter = 0))
         public CompletableFuture<Void> retriedTwice() {
             return null;
         }
