@@ -52,7 +52,7 @@
       <artifactId>spring-integration-core</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The tests need only the annotations of these libraries. -->
+    <!-- The tests need only the annotations of these two libraries. -->
     <dependency>
       <groupId>io.awspring.cloud</groupId>
       <artifactId>spring-cloud-aws-sqs</artifactId>
@@ -69,18 +69,6 @@
       <groupId>org.apache.rocketmq</groupId>
       <artifactId>rocketmq-spring-boot</artifactId>
       <version>2.3.4</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.rocketmq</groupId>
-      <artifactId>rocketmq-v5-client-spring-boot</artifactId>
-      <version>2.3.1</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

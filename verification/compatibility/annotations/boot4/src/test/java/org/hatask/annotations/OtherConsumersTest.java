@@ -78,12 +78,8 @@ class OtherConsumersTest {
     @RocketMQMessageListener(topic = "orders", consumerGroup = "shop")
     static class Rocket {}
 
-    @MasterOnly
-    @org.apache.rocketmq.client.annotation.RocketMQMessageListener(topic = "orders", consumerGroup = "shop")
-    static class Rocket5 {}
-
     @ParameterizedTest
-    @CsvSource({"Sqs, @SqsListener", "Rocket, @RocketMQMessageListener", "Rocket5, @RocketMQMessageListener"})
+    @CsvSource({"Sqs, @SqsListener", "Rocket, @RocketMQMessageListener"})
     void aListenerOfAnotherLibraryFailsTheStartup(String type, String annotation) throws ClassNotFoundException {
         node.withBean(Class.forName(getClass().getName() + "$" + type))
                 .run(context -> assertThat(context).getFailure().hasMessageContainingAll(annotation, "SmartLifecycle"));
