@@ -104,7 +104,10 @@ abstract class PlaceInQueueTest {
     void finishTheBacklog() {
         holds = false;
         STARTS.forEach(start -> start.end().countDown());
+        // Soon after these short tasks, a node would claim those of the next test in advance.
+        // They would return to the front of their queue too, and could start before the interrupted task.
         await().atMost(LONG)
+                .during(Duration.ofSeconds(1))
                 .until(() -> tasks.list(null, Set.of(TaskState.STAGED, TaskState.PENDING, TaskState.RUNNING), 1)
                         .isEmpty());
         STARTS.clear();
