@@ -10,6 +10,7 @@ import org.hatask.HaSchedules;
 import org.hatask.Timing;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.schedule.Schedules;
+import org.hatask.internal.durable.submit.CallChecker;
 import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements {@link HaSchedules}. Validates the arguments, and passes changes to {@link Schedules}. Stateless.
  */
-public record DurableSchedules(DurableTasks tasks, TaskStoreAccess access, CurrentMode mode) implements HaSchedules {
+public record DurableSchedules(CallChecker calls, TaskStoreAccess access, CurrentMode mode) implements HaSchedules {
 
     private static final int MAX_ID_LENGTH = 150;
 
@@ -28,8 +29,8 @@ public record DurableSchedules(DurableTasks tasks, TaskStoreAccess access, Curre
     @Override
     public HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments) {
 
-        DurableTasks.requireArgument(id, "id of the schedule");
-        DurableTasks.requireArgument(timing, "timing of the schedule");
+        CallChecker.requireArgument(id, "id of the schedule");
+        CallChecker.requireArgument(timing, "timing of the schedule");
 
         if (id.isBlank() || id.length() > MAX_ID_LENGTH) {
             throw new IllegalArgumentException(
@@ -39,7 +40,7 @@ public record DurableSchedules(DurableTasks tasks, TaskStoreAccess access, Curre
             throw new IllegalArgumentException(
                     "The id of a schedule must not contain the character NUL, which databases cannot store.");
         }
-        CheckedCall call = tasks.checkScheduledCall(task, arguments);
+        CheckedCall call = calls.checkScheduledCall(task, arguments);
         if (mode.runtime().limits.isOrdered(call.task().name())) {
             throw new IllegalArgumentException(
                     "Task '" + task + "' cannot have a schedule, because its limit is ordered, and"
@@ -99,8 +100,8 @@ public record DurableSchedules(DurableTasks tasks, TaskStoreAccess access, Curre
 
     /** Checks the arguments, and waits for a new schedule of {@code @Scheduled}, which is stored shortly after the application's start. */
     private void awaitIfDeclared(String task, String id) {
-        DurableTasks.requireArgument(task, "name of the task");
-        DurableTasks.requireArgument(id, "id of the schedule");
+        CallChecker.requireArgument(task, "name of the task");
+        CallChecker.requireArgument(id, "id of the schedule");
         if (id.isEmpty() && find(task, id).isEmpty()) {
             mode.runtime().schedules.awaitDeclared();
         }

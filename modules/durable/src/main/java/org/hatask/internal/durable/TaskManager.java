@@ -59,7 +59,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
 
     /** Creates the implementation of {@link org.hatask.HaSchedules}. */
     public DurableSchedules newSchedules(DurableTasks tasks) {
-        return new DurableSchedules(tasks, access, mode);
+        return new DurableSchedules(tasks.calls, access, mode);
     }
 
     /** Makes stored tasks and schedules run only through the returned object. Must be called before the start. */

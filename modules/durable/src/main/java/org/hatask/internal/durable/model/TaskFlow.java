@@ -35,6 +35,11 @@ public record TaskFlow(
      * @throws IllegalArgumentException if the priority is out of range
      */
     public TaskFlow {
+        checkPriority(priority);
+    }
+
+    /** Throws {@link IllegalArgumentException} if the priority is out of range. */
+    public static void checkPriority(int priority) {
         if (priority < -MAX_PRIORITY || priority > MAX_PRIORITY) {
             throw new IllegalArgumentException(
                     "The priority " + priority + " is not between " + -MAX_PRIORITY + " and " + MAX_PRIORITY);

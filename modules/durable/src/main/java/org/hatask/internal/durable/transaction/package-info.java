@@ -51,7 +51,7 @@
  *
  * <h2>A submission</h2>
  *
- * <p>A task is stored only if the transaction that submits it commits. {@code DurableTasks} asks whether the store joins that transaction:
+ * <p>A task is stored only if the transaction that submits it commits. {@code Submitter} asks whether the store joins that transaction:
  *
  * <ul>
  *   <li>If so, the row is inserted at once. {@code Transaction.afterJoinedWrite} announces the task at the completion, unless that is a

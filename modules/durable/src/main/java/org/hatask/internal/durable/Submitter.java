@@ -1,0 +1,165 @@
+package org.hatask.internal.durable;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.batch.BatchStaging;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.submit.CheckedCall;
+import org.hatask.internal.durable.submit.OnFailure;
+import org.hatask.internal.durable.submit.Submission;
+import org.hatask.internal.durable.submit.SubmitOptions;
+import org.hatask.internal.durable.transaction.Transaction;
+import org.hatask.internal.durable.transaction.TransactionScope;
+import org.hatask.internal.durable.worker.AttemptJournal;
+import org.hatask.internal.node.Engine;
+
+/** Stores submissions: at once, with the application's transaction, or as the children of a batch. Stateless. */
+record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
+
+    /** The largest number of tasks that an error message lists. */
+    private static final int MAX_LISTED_TASKS = 20;
+
+    /** Adds the context of the current thread to a call. */
+    Submission fromCurrentThread(CheckedCall call, SubmitOptions options) {
+        String task = call.task().name();
+        try {
+            return new Submission(call, options, engine.executor().captureForStore(task));
+        } catch (RuntimeException e) {
+            Transaction.logIfSwallowed("the submission of task " + task, e);
+            throw e;
+        }
+    }
+
+    /** Stores the tasks as children if the current thread is in a batch, and otherwise as ordinary tasks. */
+    List<TaskRecord> submitOrStage(List<Submission> submissions) {
+        BatchStaging staging = mode.staging();
+        return staging == null ? submit(submissions) : stage(staging, submissions);
+    }
+
+    List<TaskRecord> submit(List<Submission> submissions) {
+        return submit(submissions, access::nextId, stored -> {}, reason -> {});
+    }
+
+    /**
+     * Stores the tasks. If a transaction is open, the store joins the transaction if possible, and otherwise writes after the commit.
+     * Without a transaction the tasks are stored immediately. Unless this method throws, exactly one of the two callbacks runs.
+     */
+    List<TaskRecord> submit(
+            List<Submission> submissions,
+            Supplier<String> newIds,
+            Consumer<List<TaskRecord>> stored,
+            Consumer<RuntimeException> notStored) {
+
+        List<String> ids = Stream.generate(newIds).limit(submissions.size()).toList();
+        try {
+            TaskStore store = access.store();
+            Instant now = store.now();
+            List<TaskRecord> records = IntStream.range(0, ids.size())
+                    .mapToObj(i -> toRecord(submissions.get(i), ids.get(i), now))
+                    .toList();
+            Consumer<List<TaskRecord>> onStored = storedRecords -> {
+                mode.onSubmitted(records);
+                stored.accept(storedRecords);
+            };
+            if (Transaction.isOpen() && !store.joinsTransaction()) {
+                records.forEach(store::requireStorable);
+                List<TaskRecord> expected = IntStream.range(0, ids.size())
+                        .mapToObj(i -> expectedRecord(
+                                records.get(i), submissions.get(i).options().replacesWaiting()))
+                        .toList();
+                Transaction.writeAfterCommit(
+                        describe(submissions, ids),
+                        () -> onStored.accept(write(store, submissions, records)),
+                        notStored);
+                return expected;
+            }
+            List<TaskRecord> storedRecords = write(store, submissions, records);
+            Transaction.afterJoinedWrite(
+                    () -> describe(submissions, ids), () -> onStored.accept(storedRecords), notStored);
+            return storedRecords;
+        } catch (RuntimeException e) {
+            Transaction.logIfSwallowed(describe(submissions, ids), e);
+            throw e;
+        }
+    }
+
+    private static String describe(List<Submission> submissions, List<String> ids) {
+        return IntStream.range(0, Math.min(ids.size(), MAX_LISTED_TASKS))
+                .mapToObj(i -> submissions.get(i).call().task().name() + " " + ids.get(i))
+                .collect(Collectors.joining(
+                        ", ",
+                        "the submission of task ",
+                        ids.size() > MAX_LISTED_TASKS ? " and " + (ids.size() - MAX_LISTED_TASKS) + " more" : ""));
+    }
+
+    /** Stores the records in their order, with one call for each series of submissions that replace nothing. */
+    private static List<TaskRecord> write(TaskStore store, List<Submission> submissions, List<TaskRecord> records) {
+        if (submissions.stream().noneMatch(submission -> submission.options().replacesWaiting())) {
+            return store.submit(records);
+        }
+        records.forEach(store::requireStorable);
+        List<TaskRecord> stored = new ArrayList<>();
+        for (int i = 0; i <= records.size(); i++) {
+            boolean replaces =
+                    i < records.size() && submissions.get(i).options().replacesWaiting();
+            if ((replaces || i == records.size()) && stored.size() < i) {
+                stored.addAll(store.submit(records.subList(stored.size(), i)));
+            }
+            if (replaces) {
+                stored.add(store.replaceWaiting(records.get(i)));
+            }
+        }
+        return stored;
+    }
+
+    /**
+     * Returns the record that the store will hold after the commit. This is an earlier task with the same idempotency key, or else the
+     * given record. A submission can replace the earlier task only while that task waits.
+     */
+    private TaskRecord expectedRecord(TaskRecord record, boolean replaces) {
+        String idempotencyKey = record.idempotencyKey();
+        return idempotencyKey == null
+                ? record
+                : access.store()
+                        .find(record.task(), idempotencyKey)
+                        .filter(earlier -> !replaces || earlier.isWaiting())
+                        .orElseGet(() -> TransactionScope.registerUnlessDuplicate(record));
+    }
+
+    private List<TaskRecord> stage(BatchStaging staging, List<Submission> submissions) {
+
+        TaskStore store = access.store();
+        Instant now = store.now();
+        return staging.add(submissions.stream()
+                .map(submission -> {
+                    if (submission.options().idempotencyKey() != null) {
+                        throw new IllegalArgumentException(
+                                "Task '" + submission.call().task() + "' is not submitted, because a child of a batch"
+                                        + " cannot have an idempotency key. The batch already releases its children only once. Remove the key,"
+                                        + " or let a child submit this task.");
+                    }
+                    TaskRecord child = toRecord(submission, access.nextId(), now);
+                    store.requireStorable(child);
+                    return child;
+                })
+                .toList());
+    }
+
+    private TaskRecord toRecord(Submission submission, String id, Instant now) {
+        TaskDefinition task = submission.call().task();
+        return submission.toRecord(
+                id,
+                now,
+                engine.cluster().state().view().self().id(),
+                submission.call().taskKey() != null && mode.isOrdered(task),
+                OnFailure.describe(engine.tasks(), task, AttemptJournal.currentTaskSkipsDefault()));
+    }
+}
