@@ -7,21 +7,25 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads and records {@code verification/fixtures}, which has a folder with the stored data and the messages of each version. */
+/** Reads and records {@code verification/fixtures}, which has a folder with the stored data and the messages of each format. */
 public final class Fixtures {
 
     /** The tag of the tests that record fixtures. */
     public static final String TAG = "fixtures";
 
-    /** Whether the tests replace the fixtures of the version in the POM. */
+    /** Whether the tests record the fixtures of the {@linkplain #nextFormat next format}. */
     public static final boolean IS_RECORDING = Boolean.getBoolean("fixtures.record");
 
-    private static final Path FOLDER = Documentation.ROOT.resolve("verification/fixtures");
-    private static final Pattern VERSION = Pattern.compile("<version>(.+?)(-SNAPSHOT)?</version>");
+    public static final Path FOLDER = Documentation.ROOT.resolve("verification/fixtures");
+
+    private static final String FORMAT = "format-";
 
     private Fixtures() {}
 
@@ -30,7 +34,7 @@ public final class Fixtures {
         try (Stream<Path> versions = Files.list(FOLDER)) {
             List<Path> found = versions.map(version -> version.resolve(name))
                     .filter(Files::exists)
-                    .sorted()
+                    .sorted(Comparator.comparingInt(Fixtures::formatOf))
                     .toList();
             if (found.isEmpty()) {
                 throw new AssertionError(
@@ -47,7 +51,7 @@ public final class Fixtures {
      */
     public static List<byte[]> ofEachVersion(String name, byte[] current) throws IOException {
         if (IS_RECORDING) {
-            Files.write(fileToRecord(name), current);
+            record(name, current);
         }
         List<byte[]> contents = new ArrayList<>();
         for (Path file : find(name)) {
@@ -63,13 +67,41 @@ public final class Fixtures {
         }
     }
 
-    /** Returns the path of a fixture of the version in the POM, and creates its folder. */
-    public static Path fileToRecord(String name) throws IOException {
-        String pom = Files.readString(Documentation.ROOT.resolve("pom.xml"));
-        String version =
-                VERSION.matcher(pom).results().findFirst().orElseThrow().group(1);
-        Path file = FOLDER.resolve(version).resolve(name);
+    /** Writes a fixture of the next format. Refuses to change a file that has a checksum. */
+    public static void record(String name, byte[] content) throws IOException {
+        Path file = FOLDER.resolve(FORMAT + nextFormat()).resolve(name);
+        if (checksums().containsKey(file) && !Arrays.equals(content, Files.readAllBytes(file))) {
+            throw new AssertionError(file + " is in checksums.txt, so it is not recorded again. If the file is on main,"
+                    + " add its format to formats.txt, which starts a new folder. Otherwise delete its checksum.");
+        }
         Files.createDirectories(file.getParent());
-        return file;
+        Files.write(file, content);
+    }
+
+    /** Returns the number of the first format that {@code formats.txt} does not list. */
+    public static int nextFormat() throws IOException {
+        return listedFormats().size() + 1;
+    }
+
+    /** Returns the number of the format to which a fixture belongs. */
+    public static int formatOf(Path fixture) {
+        return Integer.parseInt(FOLDER.relativize(fixture).getName(0).toString().substring(FORMAT.length()));
+    }
+
+    /** Returns the lines of {@code formats.txt}, each with a number and a commit. */
+    public static List<String> listedFormats() throws IOException {
+        return entriesOf("formats.txt").toList();
+    }
+
+    /** Returns the SHA-256 of each script and fixture that must not change. The file has the form of {@code sha256sum}. */
+    public static Map<Path, String> checksums() throws IOException {
+        return entriesOf("checksums.txt")
+                .map(line -> line.split(" [ *]", 2))
+                .collect(Collectors.toMap(entry -> Documentation.ROOT.resolve(entry[1]), entry -> entry[0]));
+    }
+
+    private static Stream<String> entriesOf(String list) throws IOException {
+        return Files.readAllLines(FOLDER.resolve(list)).stream()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"));
     }
 }
