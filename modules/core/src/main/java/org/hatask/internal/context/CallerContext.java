@@ -1,7 +1,9 @@
 package org.hatask.internal.context;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.hatask.FailedTask;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -43,6 +45,43 @@ public interface CallerContext {
         return capture(taskName);
     }
 
+    /**
+     * Works like {@link #captureForStore}, but omits the user and the MDC. Equal values give an equal text, except that the order of a
+     * hash set inside a value can differ between processes.
+     */
+    default String captureValues(String taskName) {
+        return "";
+    }
+
+    /**
+     * Adds the submitter's user and values to a prepared context that lacks them. Both texts are results of {@link #captureForStore}.
+     * An anonymous user and an empty MDC count as missing.
+     *
+     * @throws org.hatask.HaTaskRejectedException if the values are together longer than {@link #MAX_LENGTH}
+     */
+    default String merge(String taskName, String prepared, String submitter) {
+        return prepared.isEmpty() ? submitter : prepared;
+    }
+
+    /**
+     * Names the user or a value that two results of {@link #captureForStore} both have, and in which they differ. The MDC and an
+     * anonymous user are no conflict.
+     *
+     * @return a phrase such as {@code the context value 'tenant'}, which never contains the value
+     */
+    default Optional<String> findConflict(String prepared, String submitter) {
+        return Optional.empty();
+    }
+
+    /**
+     * Deserializes the captured values that the task must not run without, and sets none of them. Throws nothing.
+     *
+     * @return a phrase without a final period that names the first unreadable value and the reason
+     */
+    default Optional<String> findUnreadable(TaskDefinition task, String captured) {
+        return Optional.empty();
+    }
+
     /** Sets the captured values on the current thread, before an attempt. The attempt's TaskContext is current. */
     void restore(String captured);
 
@@ -54,6 +93,16 @@ public interface CallerContext {
     /** Returns the name of the user in the result of {@link #captureForStore}, for display. */
     default Optional<String> userName(String captured) {
         return Optional.empty();
+    }
+
+    /** Returns the name of the user in the result of {@link #captureForStore}, if that user has logged in and declares a name. */
+    default Optional<String> namedUser(String captured) {
+        return Optional.empty();
+    }
+
+    /** Returns whether the task is a failure handler, which runs even without its context. Otherwise that failure could not be handled. */
+    static boolean isFailureHandler(TaskDefinition task) {
+        return task.signature().parameterTypes().equals(List.of(FailedTask.class));
     }
 
     /** Removes all values from the current thread, after every attempt and callback. */

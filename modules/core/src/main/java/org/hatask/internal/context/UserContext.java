@@ -1,11 +1,9 @@
 package org.hatask.internal.context;
 
 import java.security.Principal;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.hatask.FailedTask;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.TaskContext;
 import org.hatask.internal.definition.TaskDefinition;
@@ -74,6 +72,62 @@ public final class UserContext implements CallerContext {
         return addUser(others.captureForStore(taskName), user -> codec.writeSummary(taskName, user));
     }
 
+    @Override
+    public String captureValues(String taskName) {
+        return others.captureValues(taskName);
+    }
+
+    @Override
+    public String merge(String taskName, String prepared, String submitter) {
+        if (prepared.equals(submitter)) {
+            return prepared;
+        }
+        boolean keepsUser = loggedInUser(prepared).isPresent() || submitter.indexOf('\t') < 0;
+        String withUser = keepsUser ? prepared : submitter;
+        return others.merge(taskName, valuesOf(prepared), valuesOf(submitter))
+                + withUser.substring(valuesOf(withUser).length());
+    }
+
+    @Override
+    public Optional<String> findConflict(String prepared, String submitter) {
+        if (prepared.equals(submitter)) {
+            return Optional.empty();
+        }
+        Optional<String> first = loggedInUser(prepared).map(UserSummary::name);
+        Optional<String> second = loggedInUser(submitter).map(UserSummary::name);
+        return first.isPresent() && second.isPresent() && !first.equals(second)
+                ? Optional.of("the user")
+                : others.findConflict(valuesOf(prepared), valuesOf(submitter));
+    }
+
+    @Override
+    public Optional<String> findUnreadable(TaskDefinition task, String captured) {
+        return others.findUnreadable(task, valuesOf(captured));
+    }
+
+    @Override
+    public Optional<String> namedUser(String captured) {
+        return loggedInUser(captured).map(UserSummary::name).filter(name -> !name.isEmpty());
+    }
+
+    /** Returns the text of the other context. */
+    private static String valuesOf(String captured) {
+        int tab = captured.indexOf('\t');
+        return tab < 0 ? captured : captured.substring(0, tab);
+    }
+
+    private Optional<UserSummary> loggedInUser(String stored) {
+        int tab = stored.indexOf('\t');
+        if (tab < 0 || !enabled) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(codec.readSummary("", stored.substring(tab + 1))).filter(UserSummary::hasLoggedIn);
+        } catch (HaTaskRejectedException e) {
+            return Optional.empty();
+        }
+    }
+
     private String addUser(String values, Function<Authentication, String> writer) {
         Authentication user = callingUser();
         return user == null ? values : values + "\t" + writer.apply(user);
@@ -139,9 +193,7 @@ public final class UserContext implements CallerContext {
         try {
             return resolver == null ? summary.toAuthentication() : summary.resolveWith(resolver, task.name());
         } catch (AccessDeniedException e) {
-            // A failure handler runs without the rejected user.
-            // Otherwise the rejection of a task could never be handled.
-            if (task.signature().parameterTypes().equals(List.of(FailedTask.class))) {
+            if (CallerContext.isFailureHandler(task)) {
                 return null;
             }
             throw e;
@@ -198,7 +250,7 @@ public final class UserContext implements CallerContext {
     @Override
     public Runnable captureForCallbacks(@Nullable String captured) {
         Authentication user = callingUser();
-        Runnable restoreOthers = others.captureForCallbacks(captured == null ? null : captured.split("\t", 2)[0]);
+        Runnable restoreOthers = others.captureForCallbacks(captured == null ? null : valuesOf(captured));
         return () -> {
             setUser(user);
             restoreOthers.run();

@@ -82,6 +82,11 @@ record UserSummary(Login login, String name, List<String> authorities) {
                 && Set.copyOf(authorities).equals(Set.copyOf(other.authorities));
     }
 
+    /** Returns false for an anonymous or unverified user, who stands for no account. */
+    boolean hasLoggedIn() {
+        return login == Login.FULL || login == Login.REMEMBERED;
+    }
+
     String displayName() {
         return name.isEmpty() ? "(unnamed)" : name;
     }

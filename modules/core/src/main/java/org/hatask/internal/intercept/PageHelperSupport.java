@@ -6,6 +6,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.HaTaskRejectedException;
@@ -108,6 +109,31 @@ public final class PageHelperSupport implements CallerCheck {
             }
 
             @Override
+            public String captureForStore(String taskName) {
+                return others.captureForStore(taskName);
+            }
+
+            @Override
+            public String captureValues(String taskName) {
+                return others.captureValues(taskName);
+            }
+
+            @Override
+            public String merge(String taskName, String prepared, String submitter) {
+                return others.merge(taskName, withoutPage(prepared), withoutPage(submitter));
+            }
+
+            @Override
+            public Optional<String> findConflict(String prepared, String submitter) {
+                return others.findConflict(withoutPage(prepared), withoutPage(submitter));
+            }
+
+            @Override
+            public Optional<String> findUnreadable(TaskDefinition task, String captured) {
+                return others.findUnreadable(task, withoutPage(captured));
+            }
+
+            @Override
             public void restore(String captured) {
                 int end = captured.startsWith(PREFIX) ? captured.indexOf(';') : -1;
                 // A page contains SQL for the sort order, so a stored task must not supply one.
@@ -122,10 +148,7 @@ public final class PageHelperSupport implements CallerCheck {
             /** Omits the page, which the task has consumed. */
             @Override
             public Runnable captureForCallbacks(@Nullable String captured) {
-                return others.captureForCallbacks(
-                        captured != null && captured.startsWith(PREFIX)
-                                ? captured.substring(captured.indexOf(';') + 1)
-                                : captured);
+                return others.captureForCallbacks(captured == null ? null : withoutPage(captured));
             }
 
             @Override
@@ -134,6 +157,10 @@ public final class PageHelperSupport implements CallerCheck {
                 others.clear();
             }
         };
+    }
+
+    private static String withoutPage(String captured) {
+        return captured.startsWith(PREFIX) ? captured.substring(captured.indexOf(';') + 1) : captured;
     }
 
     private String write(String taskName, Object page) {

@@ -8,17 +8,23 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.micrometer.context.ContextRegistry;
 import io.micrometer.context.ThreadLocalAccessor;
+import io.micrometer.context.integration.Slf4jThreadLocalAccessor;
 import io.micrometer.observation.contextpropagation.ObservationThreadLocalAccessor;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +49,24 @@ public final class PropagatedContext implements CallerContext {
     private static final List<String> PACKAGES_NOT_COPIED =
             List.of("org.springframework.security.", "io.micrometer.tracing.", "io.sentry.");
 
+    /**
+     * The accessors of these frameworks hold their own state, such as the web request, so a task also runs without their values. The
+     * package of the registry is not listed, because the registry creates the accessor for a thread-local of the application.
+     */
+    private static final List<String> FRAMEWORK_PACKAGES = List.of(
+            "org.springframework.",
+            "io.micrometer.context.integration.",
+            "io.micrometer.observation.",
+            "io.opentelemetry.",
+            "io.grpc.",
+            "com.linecorp.armeria.",
+            "com.netflix.graphql.",
+            "org.apache.logging.");
+
+    private static final String MDC_KEY = Slf4jThreadLocalAccessor.KEY;
+
+    private static final String INVALID = "the caller's context cannot be read: the data is too long or no JSON object";
+
     private final ContextRegistry registry;
     private final StateFormat.Values stateFormat;
     private final Set<String> loggedUnsupportedKeys = ConcurrentHashMap.newKeySet();
@@ -64,13 +88,129 @@ public final class PropagatedContext implements CallerContext {
     public String capture(String taskName) {
         ObjectNode values = null;
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            Object value = isCopied(accessor) ? accessor.getValue() : null;
+            JsonNode value = serialize(taskName, accessor);
             if (value != null) {
                 values = values == null ? JSON.createObjectNode() : values;
-                put(taskName, values, String.valueOf(accessor.key()), value);
+                values.set(keyOf(accessor), value);
             }
         }
-        return values == null || values.isEmpty() ? "" : toJson(taskName, values);
+        return values == null ? "" : toJson(taskName, values);
+    }
+
+    @Override
+    public String captureValues(String taskName) {
+        Map<String, JsonNode> sorted = new TreeMap<>();
+        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+            JsonNode value = isMdc(accessor) ? null : serialize(taskName, accessor);
+            if (value != null) {
+                sorted.put(keyOf(accessor), value.isObject() ? sortByKey(value) : value);
+            }
+        }
+        return sorted.isEmpty() ? "" : toJson(taskName, JSON.createObjectNode().setAll(sorted));
+    }
+
+    private static JsonNode sortByKey(JsonNode map) {
+        Map<String, JsonNode> sorted = new TreeMap<>();
+        map.properties().forEach(entry -> sorted.put(entry.getKey(), entry.getValue()));
+        return JSON.createObjectNode().setAll(sorted);
+    }
+
+    @Override
+    public String merge(String taskName, String prepared, String submitter) {
+        ObjectNode first = prepared.equals(submitter) ? null : parse(prepared);
+        ObjectNode second = first == null ? null : parse(submitter);
+        if (first == null || second == null) {
+            return prepared.isEmpty() ? submitter : prepared;
+        }
+        if (first.path(MDC_KEY).isEmpty() && second.has(MDC_KEY)) {
+            first.remove(MDC_KEY);
+        }
+        second.properties().forEach(entry -> first.putIfAbsent(entry.getKey(), entry.getValue()));
+        return toJson(taskName, first);
+    }
+
+    @Override
+    public Optional<String> findConflict(String prepared, String submitter) {
+        ObjectNode first = prepared.equals(submitter) ? null : parse(prepared);
+        ObjectNode second = first == null ? null : parse(submitter);
+        if (first == null || second == null) {
+            return Optional.empty();
+        }
+        return first.properties().stream()
+                .map(Map.Entry::getKey)
+                .filter(key -> !key.equals(MDC_KEY) && second.has(key) && !areEqual(first.get(key), second.get(key)))
+                .findFirst()
+                .map(PropagatedContext::describe);
+    }
+
+    /** Also compares the deserialized values, because equal sets can differ in their order. */
+    private boolean areEqual(JsonNode first, JsonNode second) {
+        try {
+            return first.equals(second) || Objects.deepEquals(deserialize(first), deserialize(second));
+        } catch (ValueCodecException | RuntimeException e) {
+            return false;
+        }
+    }
+
+    @Override
+    public Optional<String> findUnreadable(TaskDefinition task, String captured) {
+        if (captured.isEmpty() || CallerContext.isFailureHandler(task)) {
+            return Optional.empty();
+        }
+        ObjectNode values = parse(captured);
+        if (values == null) {
+            return Optional.of(INVALID);
+        }
+        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+            JsonNode value = values.get(keyOf(accessor));
+            if (value != null && isCopied(accessor) && !belongsToFramework(accessor)) {
+                try {
+                    deserialize(value);
+                } catch (ValueCodecException e) {
+                    return Optional.of(describe(keyOf(accessor)) + " cannot be read: " + e.getMessage());
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns null if the text is empty or invalid. */
+    private static @Nullable ObjectNode parse(String captured) {
+        try {
+            return !captured.isEmpty()
+                            && captured.length() <= MAX_LENGTH
+                            && JSON.readTree(captured) instanceof ObjectNode values
+                    ? values
+                    : null;
+        } catch (JsonProcessingException | NumberFormatException e) {
+            return null;
+        }
+    }
+
+    private Object deserialize(JsonNode json) throws ValueCodecException {
+        Object value = json.isArray()
+                ? stateFormat.read(json.path(0).asText().getBytes(StandardCharsets.UTF_8), null)[0]
+                : json.isTextual() ? json.textValue() : JSON.convertValue(json, Object.class);
+        if (value == null || (!json.isArray() && !isPlain(value))) {
+            throw new ValueCodecException("the data is no serialized value");
+        }
+        return value;
+    }
+
+    private static String keyOf(ThreadLocalAccessor<?> accessor) {
+        return String.valueOf(accessor.key());
+    }
+
+    private static String describe(String key) {
+        return "the context value '" + OneLine.of(key) + "'";
+    }
+
+    private static boolean isMdc(ThreadLocalAccessor<?> accessor) {
+        return accessor.key().equals(MDC_KEY);
+    }
+
+    private static boolean belongsToFramework(ThreadLocalAccessor<?> accessor) {
+        return FRAMEWORK_PACKAGES.stream().anyMatch(accessor.getClass().getName()::startsWith);
     }
 
     /** Returns false for the values that belong to TaskObservations, to UserContext, or to a library's own state. */
@@ -79,15 +219,13 @@ public final class PropagatedContext implements CallerContext {
                 && PACKAGES_NOT_COPIED.stream().noneMatch(accessor.getClass().getName()::startsWith);
     }
 
-    private void put(String taskName, ObjectNode values, String key, Object value) {
-        if (isPlain(value)) {
-            values.set(key, JSON.valueToTree(value));
-            return;
-        }
+    /** Returns null if the current thread has no value to pass on. */
+    private @Nullable JsonNode serialize(String taskName, ThreadLocalAccessor<?> accessor) {
+        Object value = isCopied(accessor) ? accessor.getValue() : null;
         try {
-            String state = new String(stateFormat.write(value), StandardCharsets.UTF_8);
-            values.putArray(key).add(state);
+            return value == null ? null : serialize(value);
         } catch (ValueCodecException e) {
+            String key = keyOf(accessor);
             if (loggedUnsupportedKeys.add(key + " " + taskName)) {
                 log.warn(
                         "Task {} runs without the context value '{}': {}. Register an accessor that returns a string, number,"
@@ -96,7 +234,14 @@ public final class PropagatedContext implements CallerContext {
                         key,
                         e.getMessage());
             }
+            return null;
         }
+    }
+
+    private JsonNode serialize(Object value) throws ValueCodecException {
+        return isPlain(value)
+                ? JSON.valueToTree(value)
+                : JSON.createArrayNode().add(new String(stateFormat.write(value), StandardCharsets.UTF_8));
     }
 
     private static boolean isPlain(Object value) {
@@ -196,15 +341,8 @@ public final class PropagatedContext implements CallerContext {
     @SuppressWarnings("unchecked")
     private <V> void set(ThreadLocalAccessor<V> accessor, JsonNode json) {
         try {
-            boolean isState = json.isArray();
-            Object value = isState
-                    ? stateFormat.read(json.path(0).asText().getBytes(StandardCharsets.UTF_8), null)[0]
-                    : JSON.treeToValue(json, Object.class);
-            if (value == null || (!isState && !isPlain(value))) {
-                throw new IllegalArgumentException();
-            }
-            accessor.setValue((V) value);
-        } catch (JsonProcessingException | ValueCodecException | RuntimeException e) {
+            accessor.setValue((V) deserialize(json));
+        } catch (ValueCodecException | RuntimeException e) {
             // Log only the type of the exception, because its message could contain the value.
             log.warn(
                     "The caller's context value '{}' cannot be restored ({}); the task or callback runs without it."
