@@ -21,10 +21,10 @@ import org.hatask.internal.codec.KnownBeans;
 import org.hatask.internal.config.ConfigurationException;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.DurableSchedules;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.TaskStoreAccess;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.durable.transaction.TransactionWarning;
 import org.hatask.internal.durable.worker.DurableDependencies;
@@ -199,7 +199,7 @@ public class HaAutoConfiguration {
     @Bean
     static ShutdownDeadline haShutdownDeadline(ApplicationContext context) {
         return new ShutdownDeadline(
-                context, BEAN_PACKAGE, List.of(TaskManager.class, TaskStore.class, ClusterAccess.class));
+                context, BEAN_PACKAGE, List.of(TaskManager.class, DurableStore.class, ClusterAccess.class));
     }
 
     /** Creates the membership and the election on the coordination store. */
@@ -262,7 +262,7 @@ public class HaAutoConfiguration {
             Environment environment,
             Engine engine,
             NodeLifecycle node) {
-        Supplier<TaskStore> store = properties.hasTaskStore() && beans.containsBean(JdbcStores.TASK_STORE_BEAN)
+        Supplier<DurableStore> store = properties.hasTaskStore() && beans.containsBean(JdbcStores.TASK_STORE_BEAN)
                 ? SingletonSupplier.of(() -> store(beans))
                 : null;
         String advice = TaskStoreAdvice.of(properties, environment, beans);
@@ -283,9 +283,9 @@ public class HaAutoConfiguration {
      * Creates the store on first use, and registers a dependency so that the store is closed after the manager's last
      * write.
      */
-    private static TaskStore store(ConfigurableListableBeanFactory beans) {
+    private static DurableStore store(ConfigurableListableBeanFactory beans) {
         beans.registerDependentBean(JdbcStores.TASK_STORE_BEAN, "haTaskManager");
-        return beans.getBean(JdbcStores.TASK_STORE_BEAN, TaskStore.class);
+        return beans.getBean(JdbcStores.TASK_STORE_BEAN, DurableStore.class);
     }
 
     /** Depends on the node and the task manager, so that the supervisor starts after them and stops before them. */

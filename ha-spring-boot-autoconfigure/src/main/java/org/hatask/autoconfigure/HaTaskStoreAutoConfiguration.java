@@ -3,7 +3,7 @@ package org.hatask.autoconfigure;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.autoconfigure.properties.TaskStoreProperties;
 import org.hatask.internal.autoconfigure.store.JdbcStores;
-import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.DurableStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -26,7 +26,7 @@ public class HaTaskStoreAutoConfiguration {
     @Bean
     @Lazy
     @Nullable
-    TaskStore haTaskStore(HaProperties properties, BeanFactory beans) {
+    DurableStore haTaskStore(HaProperties properties, BeanFactory beans) {
         return properties.hasTaskStore()
                 ? JdbcStores.require("ha.task-store.type", beans).tasks()
                 : null;

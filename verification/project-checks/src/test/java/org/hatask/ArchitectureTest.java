@@ -2,7 +2,6 @@ package org.hatask;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -112,12 +111,9 @@ class ArchitectureTest {
                     "autoconfigure.."),
             INTERNAL + "coordination..");
 
-    /** The one exception is that the task store hands out the stores of batches and schedules, which share its connections. */
     @ArchTest
-    static final ArchRule subpackagesHaveNoCycles = slices().matching(INTERNAL + "(**)")
-            .should()
-            .beFreeOfCycles()
-            .ignoreDependency(simpleName("TaskStore"), simpleName("BatchStore").or(simpleName("ScheduleStore")));
+    static final ArchRule subpackagesHaveNoCycles =
+            slices().matching(INTERNAL + "(**)").should().beFreeOfCycles();
 
     /** A nested class counts as a part of its outer class. */
     @ArchTest

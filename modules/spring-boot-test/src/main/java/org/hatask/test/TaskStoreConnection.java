@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.hatask.StoreUnavailableException;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.RenewalResult;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.WorkerStore;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
@@ -59,7 +59,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof JdbcTaskStore store) {
             clock.attach(store.testControls()::setClockOffset);
-            return wrap(store, TaskStore.class);
+            return wrap(store, DurableStore.class);
         } else if (bean instanceof TaskManager manager) {
             clock.attach(manager::setClockOffset);
         }
@@ -91,7 +91,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
     private @Nullable Object invoke(Object store, Method method, @Nullable Object @Nullable [] arguments)
             throws Throwable {
         if (method.getName().equals("reserved")) {
-            return wrap(((TaskStore) store).reserved(), TaskStore.class);
+            return wrap(((DurableStore) store).reserved(), DurableStore.class);
         }
         Class<?> type = method.getReturnType();
         if (PARTS.contains(type)) {

@@ -11,11 +11,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.hatask.HaNode;
 import org.hatask.integration.FlakyDatabase.Operation;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.batch.Batch;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.rows.Encryption;
@@ -33,7 +33,7 @@ public final class StoreInternals {
     private StoreInternals() {}
 
     /** Returns a store in a new H2 database, for a test that defines the bean {@code haTaskStore} itself. */
-    public static TaskStore newStore() {
+    public static DurableStore newStore() {
         return new JdbcTaskStore(
                 new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1"),
                 new JdbcStoreSettings(
@@ -59,17 +59,17 @@ public final class StoreInternals {
 
     /** Returns the number of nodes that have a lease in the task store. */
     public static int countLeases(ApplicationContext node) {
-        return node.getBean(TaskStore.class).workers().ids().size();
+        return node.getBean(DurableStore.class).workers().ids().size();
     }
 
     /** Ends the lease of a lost node, so that the test need not wait until the lease expires. */
     public static void endLease(ApplicationContext survivor, HaNode lost) {
-        survivor.getBean(TaskStore.class).workers().releaseNode(lost.incarnation(), /* hasDied= */ true);
+        survivor.getBean(DurableStore.class).workers().releaseNode(lost.incarnation(), /* hasDied= */ true);
     }
 
     /** Parks a running task, as a supervisor does when the task's third node has frozen. */
     public static TaskRecord park(ApplicationContext node, String id) {
-        TaskStore store = node.getBean(TaskStore.class);
+        DurableStore store = node.getBean(DurableStore.class);
         return store.change(id, task -> Transitions.markLost(task, store.now(), "Frozen.", 1))
                 .orElseThrow()
                 .after();
@@ -77,10 +77,10 @@ public final class StoreInternals {
 
     /** Deletes the staged {@code then} task of a batch. */
     public static void loseThenTask(ApplicationContext node, String batchId) {
-        changeBatch(node.getBean(TaskStore.class), batchId, batch -> batch.deletedStagedTasks.add(batch.thenId));
+        changeBatch(node.getBean(DurableStore.class), batchId, batch -> batch.deletedStagedTasks.add(batch.thenId));
     }
 
-    public static void changeBatch(TaskStore store, String id, Consumer<Batch> change) {
+    public static void changeBatch(DurableStore store, String id, Consumer<Batch> change) {
         await().until(() -> {
             Batch batch = store.batches().find(id).orElseThrow();
             change.accept(batch);

@@ -6,7 +6,7 @@ import org.hatask.internal.autoconfigure.properties.CoordinationProperties;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.autoconfigure.properties.TaskStoreProperties;
 import org.hatask.internal.config.ConfigurationException;
-import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
@@ -75,7 +75,7 @@ public final class JdbcStores {
         return new ClusterAccess(cluster, identity, keys, store, store, null, null);
     }
 
-    public TaskStore tasks() {
+    public DurableStore tasks() {
         TaskStoreProperties settings = properties.taskStore();
         boolean hasOwnSource = settings.dataSource() != null;
         ApplicationDataSource source = ApplicationDataSource.find(

@@ -63,7 +63,7 @@ class DurableRuntime implements DurableMode {
 
     private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
     private final DurableDependencies dependencies;
-    private final TaskStore store;
+    private final DurableStore store;
     private final List<TaskFeature> features;
     private final AwaitedResults awaitedResults;
     private final TaskSupervisor supervisor;
@@ -73,7 +73,7 @@ class DurableRuntime implements DurableMode {
             TaskStoreAccess access, DurableDependencies dependencies, WorkerSettings settings, FailureCache failures) {
         this.dependencies = dependencies;
         store = access.store();
-        TaskStore reservedStore = store.reserved();
+        DurableStore reservedStore = store.reserved();
         TaskRegistry registry = dependencies.registry().get();
         ClusterState cluster = dependencies.cluster();
         jobs = new BackgroundJobs(settings, storeMonitor);
@@ -87,9 +87,23 @@ class DurableRuntime implements DurableMode {
                 access::nextId,
                 this::onChanged,
                 dependencies.events());
-        schedules = new ScheduleRuntime(store, reservedStore, dependencies.coordination(), node, jobs);
+        schedules = new ScheduleRuntime(
+                store,
+                store.schedules(),
+                reservedStore,
+                reservedStore.schedules(),
+                dependencies.coordination(),
+                node,
+                jobs);
         batches = new Batches(
-                store, reservedStore, dependencies, settings.retention(), access::nextId, this::announce, jobs);
+                store,
+                store.batches(),
+                reservedStore.batches(),
+                dependencies,
+                settings.retention(),
+                access::nextId,
+                this::announce,
+                jobs);
         FailureHandlers handlers = new FailureHandlers(store, registry, cluster, access::nextId);
         activity = new ActivityRecorder(store, dependencies.directCalls(), System::nanoTime);
         Function<TaskStore, TaskChanges> changesIn = target ->

@@ -3,14 +3,13 @@ package org.hatask.internal.durable;
 import java.util.function.Supplier;
 import org.hatask.HaException;
 import org.hatask.internal.dispatch.TaskIds;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.intercept.TaskRegistrar;
 import org.jspecify.annotations.Nullable;
 
 /** Gives the task store and new ids, also before the start, and explains why durable tasks are not available. Thread-safe. */
 public final class TaskStoreAccess {
 
-    private final @Nullable Supplier<TaskStore> store;
+    private final @Nullable Supplier<DurableStore> store;
     private final TaskRegistrar registrar;
     private final String advice;
     private final TaskIds ids = new TaskIds();
@@ -19,7 +18,7 @@ public final class TaskStoreAccess {
      * @param store returns the same store every time; not called while there is no durable task. Null without a task store
      * @param advice the sentences that tell the user how to add a task store to this application
      */
-    public TaskStoreAccess(@Nullable Supplier<TaskStore> store, TaskRegistrar registrar, String advice) {
+    public TaskStoreAccess(@Nullable Supplier<DurableStore> store, TaskRegistrar registrar, String advice) {
         this.store = store;
         this.registrar = registrar;
         this.advice = advice;
@@ -31,7 +30,7 @@ public final class TaskStoreAccess {
     }
 
     /** Returns the store. Throws an {@link HaException} with the remedy if there is none. */
-    TaskStore store() {
+    DurableStore store() {
         if (store == null) {
             throw new HaException(notRunningReason());
         }

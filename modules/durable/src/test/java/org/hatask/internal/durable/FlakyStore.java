@@ -4,7 +4,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.function.Predicate;
 import org.hatask.StoreUnavailableException;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.WorkerStore;
 
 /** Simulates one node's unreliable connection to a shared task store. Requests or responses can be lost. Thread-safe. */
@@ -19,12 +18,12 @@ public final class FlakyStore {
         RESPONSES_LOST
     }
 
-    private final TaskStore target;
+    private final DurableStore target;
 
     private volatile NetworkState networkState = NetworkState.CONNECTED;
     private volatile Predicate<String> affectedMethods = method -> true;
 
-    public FlakyStore(TaskStore target) {
+    public FlakyStore(DurableStore target) {
         this.target = target;
     }
 
@@ -35,15 +34,15 @@ public final class FlakyStore {
     /**
      * Sets the state of the connection for some methods only.
      *
-     * @param methods selects the affected methods of {@link TaskStore} by name
+     * @param methods selects the affected methods of {@link DurableStore} by name
      */
     public void set(NetworkState newState, Predicate<String> methods) {
         affectedMethods = methods;
         networkState = newState;
     }
 
-    public TaskStore store() {
-        return (TaskStore) wrap(TaskStore.class, target);
+    public DurableStore store() {
+        return (DurableStore) wrap(DurableStore.class, target);
     }
 
     private Object wrap(Class<?> type, Object part) {

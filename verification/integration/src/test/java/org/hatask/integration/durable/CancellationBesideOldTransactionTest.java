@@ -15,8 +15,8 @@ import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.StoreInternals;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.model.CleanupBlocker;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -45,9 +45,9 @@ class CancellationBesideOldTransactionTest {
 
         /** Returns a store that reports a blocker, and whose scan of the claimed tasks shows no cancellation. */
         @Bean
-        TaskStore haTaskStore() {
-            TaskStore store = mock(
-                    TaskStore.class,
+        DurableStore haTaskStore() {
+            DurableStore store = mock(
+                    DurableStore.class,
                     withSettings().defaultAnswer(AdditionalAnswers.delegatesTo(StoreInternals.newStore())));
             doReturn(new CleanupBlocker("a report", Duration.ofHours(1), 1_000_000))
                     .when(store)

@@ -16,11 +16,11 @@ import org.hatask.Role;
 import org.hatask.TaskState;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.StoreInternals;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -49,7 +49,7 @@ import org.springframework.stereotype.Component;
 @Timeout(120)
 class DurableStartTest {
 
-    private static final TaskStore STORE = StoreInternals.newStore();
+    private static final DurableStore STORE = StoreInternals.newStore();
     private static final Map<String, FlakyStore> LINES = new ConcurrentHashMap<>();
     private static final Map<String, AtomicInteger> RUNS = new ConcurrentHashMap<>();
     private static HaTestCluster nodes;
@@ -60,7 +60,7 @@ class DurableStartTest {
     static class Application {
 
         @Bean(destroyMethod = "")
-        TaskStore haTaskStore(Environment environment) {
+        DurableStore haTaskStore(Environment environment) {
             FlakyStore line = new FlakyStore(STORE);
             LINES.put(environment.getRequiredProperty("ha.node.id"), line);
             return line.store();

@@ -23,9 +23,9 @@ import org.hatask.NodeLoss;
 import org.hatask.Retry;
 import org.hatask.TaskState;
 import org.hatask.integration.EngineAlone;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
@@ -75,12 +75,12 @@ class DurableStopTest {
     /** Wraps one node's access to the store, so that the test can block claims. */
     private static final class Claims {
 
-        private final TaskStore target;
+        private final DurableStore target;
         private volatile Moment moment;
         private volatile CompletableFuture<Void> mayGoOn = CompletableFuture.completedFuture(null);
         private volatile boolean held;
 
-        Claims(TaskStore target) {
+        Claims(DurableStore target) {
             this.target = target;
         }
 
@@ -101,9 +101,11 @@ class DurableStopTest {
             }
         }
 
-        TaskStore store() {
-            return (TaskStore) Proxy.newProxyInstance(
-                    TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
+        DurableStore store() {
+            return (DurableStore) Proxy.newProxyInstance(
+                    DurableStore.class.getClassLoader(),
+                    new Class<?>[] {DurableStore.class},
+                    (proxy, method, arguments) -> {
                         if (method.getName().equals("reserved")) {
                             return proxy;
                         }
@@ -141,7 +143,7 @@ class DurableStopTest {
         }
 
         @Bean(destroyMethod = "")
-        TaskStore haTaskStore(DataSource dataSource, Environment environment) {
+        DurableStore haTaskStore(DataSource dataSource, Environment environment) {
             String node = environment.getRequiredProperty("ha.node.id");
             JdbcTaskStore real = new JdbcTaskStore(
                     dataSource,

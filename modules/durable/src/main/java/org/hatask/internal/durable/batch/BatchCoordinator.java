@@ -29,7 +29,8 @@ final class BatchCoordinator {
 
     private static final Duration MAX_PAUSE = Duration.ofMillis(500);
 
-    private final TaskStore store;
+    private final TaskStore tasks;
+    private final BatchStore store;
     private final Predicate<Batch> advance;
     private final BackgroundJobs jobs;
     private final Set<String> requested = ConcurrentHashMap.newKeySet();
@@ -41,7 +42,8 @@ final class BatchCoordinator {
     private final AtomicBoolean isChecking = new AtomicBoolean();
 
     /** @param advance see {@link BatchStateMachine#advance} */
-    BatchCoordinator(TaskStore store, Predicate<Batch> advance, BackgroundJobs jobs) {
+    BatchCoordinator(TaskStore tasks, BatchStore store, Predicate<Batch> advance, BackgroundJobs jobs) {
+        this.tasks = tasks;
         this.store = store;
         this.advance = advance;
         this.jobs = jobs;
@@ -63,9 +65,9 @@ final class BatchCoordinator {
     }
 
     private void poll() {
-        Instant now = store.now();
+        Instant now = tasks.now();
         // Every unfinished batch is due within this time, and so keeps the poll awake.
-        List<Batch> dueSoon = store.batches().due(now.plus(Batch.MAX_CHECK_INTERVAL), BATCHES_PER_ROUND);
+        List<Batch> dueSoon = store.due(now.plus(Batch.MAX_CHECK_INTERVAL), BATCHES_PER_ROUND);
         if (!dueSoon.isEmpty()) {
             jobs.wake(Job.POLL_BATCHES);
         }
@@ -104,7 +106,7 @@ final class BatchCoordinator {
     private void advanceSome(Set<String> ids) {
         List<String> some = ids.stream().limit(BATCHES_PER_ROUND).toList();
         some.forEach(ids::remove);
-        advance(store.batches().find(some));
+        advance(store.find(some));
     }
 
     private void advance(List<Batch> batches) {

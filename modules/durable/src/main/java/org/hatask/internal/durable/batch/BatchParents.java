@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class BatchParents implements Children.Factory {
 
     private final TaskStore tasks;
+    private final BatchStore store;
     private final ThenTasks thenTasks;
     private final UnaryOperator<String> callerContext;
     private final Consumer<String> wake;
@@ -38,8 +39,14 @@ public final class BatchParents implements Children.Factory {
      * @param callerContext captures the context to store with a task of the given name
      * @param wake requests a check of the batch with this id
      */
-    BatchParents(TaskStore tasks, ThenTasks thenTasks, UnaryOperator<String> callerContext, Consumer<String> wake) {
+    BatchParents(
+            TaskStore tasks,
+            BatchStore store,
+            ThenTasks thenTasks,
+            UnaryOperator<String> callerContext,
+            Consumer<String> wake) {
         this.tasks = tasks;
+        this.store = store;
         this.thenTasks = thenTasks;
         this.callerContext = callerContext;
         this.wake = wake;
@@ -77,7 +84,7 @@ public final class BatchParents implements Children.Factory {
             BooleanSupplier isStopped) {
         TaskRecord staged = then == null ? null : thenTasks.staged(id, then, callerContext.apply(then), tasks.now());
         Runnable guard = journal == null ? () -> {} : journal.transactions()::guard;
-        BatchStaging staging = new BatchStaging(tasks, id, parent, staged, guard, isStopped, closed -> {
+        BatchStaging staging = new BatchStaging(tasks, store, id, parent, staged, guard, isStopped, closed -> {
             active.remove(closed);
             if (!parent.isStored()) {
                 wake.accept(id);
@@ -156,8 +163,7 @@ public final class BatchParents implements Children.Factory {
     public Optional<String> explainUnreleased(String taskId) {
         // The store does not see the children that the transaction of the current thread has inserted.
         boolean isStaged = active.stream().anyMatch(staging -> staging.isBuffered(taskId))
-                || tasks.batches()
-                        .member(taskId)
+                || store.member(taskId)
                         .map(task -> task.state() == TaskState.STAGED)
                         .orElseGet(() -> current() != null && tasks.joinsTransaction());
         return isStaged

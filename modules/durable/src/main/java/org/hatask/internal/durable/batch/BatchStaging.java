@@ -81,6 +81,7 @@ public final class BatchStaging implements Children {
      */
     BatchStaging(
             TaskStore tasks,
+            BatchStore store,
             String id,
             Batch.Parent parent,
             @Nullable TaskRecord then,
@@ -88,7 +89,7 @@ public final class BatchStaging implements Children {
             BooleanSupplier isStopped,
             Consumer<BatchStaging> onClosed) {
         this.tasks = tasks;
-        this.store = tasks.batches();
+        this.store = store;
         this.id = id;
         this.parent = parent;
         this.then = then;

@@ -60,7 +60,8 @@ public final class Batches implements TaskFeature {
      */
     public Batches(
             TaskStore tasks,
-            TaskStore reserved,
+            BatchStore store,
+            BatchStore reserved,
             DurableDependencies dependencies,
             Duration retention,
             Supplier<String> ids,
@@ -69,16 +70,16 @@ public final class Batches implements TaskFeature {
         this.tasks = tasks;
         this.jobs = jobs;
         executor = dependencies.executor();
-        store = tasks.batches();
+        this.store = store;
         registry = dependencies.registry().get();
         codec = dependencies.codec();
         ThenTasks thenTasks = new ThenTasks(registry, dependencies.cluster(), ids);
-        parents = new BatchParents(tasks, thenTasks, executor::captureForStore, this::wake);
+        parents = new BatchParents(tasks, store, thenTasks, executor::captureForStore, this::wake);
         sweeps = new BatchSweeps(tasks, store, this::wake);
         stateMachine =
                 new BatchStateMachine(tasks, store, sweeps, thenTasks, retention, parents::mayBeRunning, announce);
-        coordinator = new BatchCoordinator(tasks, stateMachine::advance, jobs);
-        cancelling = new CancellingBatches(reserved.batches(), System::nanoTime);
+        coordinator = new BatchCoordinator(tasks, store, stateMachine::advance, jobs);
+        cancelling = new CancellingBatches(reserved, System::nanoTime);
     }
 
     @Override
@@ -131,7 +132,8 @@ public final class Batches implements TaskFeature {
         return Optional.of(
                 task.signature().parameterTypes().isEmpty()
                         ? new Object[0]
-                        : new Object[] {new StoredBatchResult(task, record.arguments(), tasks, registry, codec)});
+                        : new Object[] {new StoredBatchResult(task, record.arguments(), tasks, store, registry, codec)
+                        });
     }
 
     @Override

@@ -47,15 +47,23 @@ public final class StoredBatchResult implements BatchResult {
     private final Counts counts;
     private final TaskDefinition then;
     private final TaskStore store;
+    private final BatchStore batches;
     private final TaskRegistry registry;
     private final TaskCodec codec;
 
     /** @throws CodecException if the argument is corrupt */
-    StoredBatchResult(TaskDefinition then, String argument, TaskStore store, TaskRegistry registry, TaskCodec codec) {
+    StoredBatchResult(
+            TaskDefinition then,
+            String argument,
+            TaskStore store,
+            BatchStore batches,
+            TaskRegistry registry,
+            TaskCodec codec) {
         this.counts = TaskJson.read(argument, Counts.class)
                 .orElseThrow(() -> new CodecException("The stored BatchResult is corrupt.", null));
         this.then = then;
         this.store = store;
+        this.batches = batches;
         this.registry = registry;
         this.codec = codec;
     }
@@ -214,7 +222,6 @@ public final class StoredBatchResult implements BatchResult {
         }
 
         private void readPage() {
-            BatchStore batches = store.batches();
             List<Member> members = batches.loadable(batches.children(id(), nextIndex, BatchSweeps.PAGE));
             isExhausted = members.isEmpty();
             Map<String, TaskRecord> children = store.find(Member.ids(members, any -> true)).stream()
@@ -244,8 +251,7 @@ public final class StoredBatchResult implements BatchResult {
             return new ChildOutcome(child, inner.state.isFinished() ? TaskState.CANCELLED : TaskState.RUNNING, last);
         }
         return store.find(List.of(inner.thenId)).stream()
-                .map(next ->
-                        outcomeOf(child, next, store.batches().find(next.id()).orElse(null)))
+                .map(next -> outcomeOf(child, next, batches.find(next.id()).orElse(null)))
                 .findFirst()
                 .orElse(new ChildOutcome(child, TaskState.FAILED, last));
     }

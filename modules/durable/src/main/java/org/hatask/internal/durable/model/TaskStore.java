@@ -13,12 +13,10 @@ import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.hatask.StoreUnavailableException;
 import org.hatask.internal.cluster.TaskLimit;
-import org.hatask.internal.durable.batch.BatchStore;
-import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores durable tasks and schedules. The implementation is in the JDBC module. The rules for changes of a task are in the
+ * Stores durable tasks. The implementation is in the JDBC module. The rules for changes of a task are in the
  * engine, and the store applies them under a row lock.
  *
  * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method.
@@ -186,9 +184,6 @@ public interface TaskStore extends AutoCloseable {
      */
     void overrideLimit(String name, @Nullable LimitOverride override);
 
-    /** Returns the store of the batches, which uses the same connections. Does not block. */
-    BatchStore batches();
-
     // Operators
 
     /** Stops all claims of tasks with this name. Does nothing if the name is already paused. */
@@ -223,9 +218,6 @@ public interface TaskStore extends AutoCloseable {
 
     /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches matches}, in its order. */
     List<TaskRecord> list(TaskQuery query);
-
-    /** Returns the store of the schedules, which uses the same connections. Does not block. */
-    ScheduleStore schedules();
 
     /** Returns the checkpoints and the progress of the tasks. */
     JournalStore journal();

@@ -66,9 +66,12 @@ final class DeclaredSchedules {
 
     /** @param takeover see {@link ScheduleTakeover#takeOver} */
     DeclaredSchedules(
-            TaskStore tasks, SchedulingNode node, BiPredicate<TaskDefinition, Predicate<Timetable>> takeover) {
+            TaskStore tasks,
+            ScheduleStore store,
+            SchedulingNode node,
+            BiPredicate<TaskDefinition, Predicate<Timetable>> takeover) {
         this.tasks = tasks;
-        this.store = tasks.schedules();
+        this.store = store;
         this.node = node;
         this.takeover = takeover;
     }

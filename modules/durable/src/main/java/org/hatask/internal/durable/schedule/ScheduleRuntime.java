@@ -39,16 +39,19 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
 
     /** @param reserved the view of the store that does not wait behind the application's requests */
     public ScheduleRuntime(
-            TaskStore store,
-            TaskStore reserved,
+            TaskStore tasks,
+            ScheduleStore store,
+            TaskStore reservedTasks,
+            ScheduleStore reserved,
             CoordinationStore coordination,
             SchedulingNode node,
             BackgroundJobs jobs) {
         this.jobs = jobs;
-        declared = new DeclaredSchedules(reserved, node, new ScheduleTakeover(coordination, node.cluster())::takeOver);
-        scheduler = new Scheduler(reserved, node, declared);
-        schedules = new Schedules(store, node, new Scheduler(store, node, declared), this::pollSoon);
-        stalled = new StalledSchedules(store);
+        declared = new DeclaredSchedules(
+                reservedTasks, reserved, node, new ScheduleTakeover(coordination, node.cluster())::takeOver);
+        scheduler = new Scheduler(reservedTasks, reserved, node, declared);
+        schedules = new Schedules(tasks, store, node, new Scheduler(tasks, store, node, declared), this::pollSoon);
+        stalled = new StalledSchedules(tasks, store);
     }
 
     @Override

@@ -62,9 +62,9 @@ final class Scheduler {
     private @Nullable Schedule firstOfLastFullPage;
     private boolean hasFoundSchedules;
 
-    Scheduler(TaskStore tasks, SchedulingNode node, DeclaredSchedules declared) {
+    Scheduler(TaskStore tasks, ScheduleStore store, SchedulingNode node, DeclaredSchedules declared) {
         this.tasks = tasks;
-        this.store = tasks.schedules();
+        this.store = store;
         this.node = node;
         this.declared = declared;
         missedRuns = new MissedRuns(node.events());

@@ -72,9 +72,9 @@ public final class Schedules {
      */
     public record SchedulePage(List<ScheduleView> views, Schedule.@Nullable Identity next) {}
 
-    Schedules(TaskStore tasks, SchedulingNode node, Scheduler scheduler, Runnable pollSoon) {
+    Schedules(TaskStore tasks, ScheduleStore store, SchedulingNode node, Scheduler scheduler, Runnable pollSoon) {
         this.tasks = tasks;
-        this.store = tasks.schedules();
+        this.store = store;
         this.node = node;
         this.scheduler = scheduler;
         this.pollSoon = pollSoon;

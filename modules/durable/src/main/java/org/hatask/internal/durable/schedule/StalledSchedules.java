@@ -23,7 +23,8 @@ final class StalledSchedules {
 
     private static final int PAGE_SIZE = 100;
 
-    private final TaskStore store;
+    private final TaskStore tasks;
+    private final ScheduleStore store;
 
     /**
      * The versions of the schedules that waited in the last check. A wait is reported only if two checks find it, because a run needs a
@@ -31,7 +32,8 @@ final class StalledSchedules {
      */
     private Map<Schedule.Identity, Long> versions = Map.of();
 
-    StalledSchedules(TaskStore store) {
+    StalledSchedules(TaskStore tasks, ScheduleStore store) {
+        this.tasks = tasks;
         this.store = store;
     }
 
@@ -42,17 +44,17 @@ final class StalledSchedules {
 
     /** Makes one check, and returns at most one schedule for each task. */
     List<StalledSchedule> find(StandstillDetector standstills) {
-        Instant now = store.now();
+        Instant now = tasks.now();
         Instant threshold = now.minus(Standstill.PATIENCE);
-        List<Schedule> page = store.schedules().poll(threshold, "", PAGE_SIZE);
-        Map<String, TaskRecord> runs = store
+        List<Schedule> page = store.poll(threshold, "", PAGE_SIZE);
+        Map<String, TaskRecord> runs = tasks
                 .summaries(page.stream()
                         .flatMap(schedule -> Stream.ofNullable(schedule.run()))
                         .map(Schedule.CurrentRun::id)
                         .toList())
                 .stream()
                 .collect(Collectors.toMap(TaskRecord::id, run -> run));
-        Set<String> pausedNames = runs.values().stream().anyMatch(run -> run.isDue(now)) ? store.paused() : Set.of();
+        Set<String> pausedNames = runs.values().stream().anyMatch(run -> run.isDue(now)) ? tasks.paused() : Set.of();
         Map<String, StalledSchedule> byTask = new TreeMap<>();
         Map<Schedule.Identity, Long> seen = new HashMap<>();
         for (Schedule schedule : page) {
@@ -98,8 +100,8 @@ final class StalledSchedules {
         if (candidates.isEmpty()) {
             return List.of();
         }
-        Instant now = store.now();
-        return store.schedules().findPage(candidates.stream().limit(PAGE_SIZE).toList()).stream()
+        Instant now = tasks.now();
+        return store.findPage(candidates.stream().limit(PAGE_SIZE).toList()).stream()
                 .filter(row -> row.isActive() && row.paused())
                 .map(row -> new StalledSchedule(row.identity().task(), "", firstTimeWithoutRun(row), 0, null, true))
                 .filter(paused -> MissedRuns.isLate(paused.since(), now))

@@ -7,7 +7,7 @@ import org.hatask.HaEvent;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
-import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.execute.Tasks;
 
 /** The parts of a node that handle stored schedules, without threads. */
@@ -21,19 +21,19 @@ public final class TestScheduler {
     final DeclaredSchedules declared;
     final String worker;
     private final String incarnation;
-    private final TaskStore store;
+    private final DurableStore store;
     private int lastId;
 
-    public TestScheduler(TaskStore store, ClusterState cluster, Consumer<HaEvent> events, TaskDefinition... tasks) {
+    public TestScheduler(DurableStore store, ClusterState cluster, Consumer<HaEvent> events, TaskDefinition... tasks) {
         this.store = store;
         incarnation = cluster.view().self().incarnation();
         worker = incarnation + ".1";
         registry = new TaskRegistry(List.of(tasks));
         SchedulingNode node = new SchedulingNode(
                 cluster, registry, Tasks.CODEC, List.of(tasks), () -> worker + "-" + ++lastId, run -> {}, events);
-        declared = new DeclaredSchedules(store, node, (task, continueWith) -> true);
-        scheduler = new Scheduler(store, node, declared);
-        schedules = new Schedules(store, node, scheduler, () -> {});
+        declared = new DeclaredSchedules(store, store.schedules(), node, (task, continueWith) -> true);
+        scheduler = new Scheduler(store, store.schedules(), node, declared);
+        schedules = new Schedules(store, store.schedules(), node, scheduler, () -> {});
     }
 
     /** Registers the worker and declares the schedules. */

@@ -26,6 +26,7 @@ import javax.sql.DataSource;
 import org.hatask.SchemaException;
 import org.hatask.StoreUnavailableException;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.batch.BatchStore;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.ClaimRequest;
@@ -80,7 +81,7 @@ import org.springframework.beans.factory.InitializingBean;
  * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. All times are
  * from the database's clock.
  */
-public final class JdbcTaskStore implements TaskStore, InitializingBean {
+public final class JdbcTaskStore implements DurableStore, InitializingBean {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcTaskStore.class);
 
@@ -220,7 +221,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     }
 
     @Override
-    public TaskStore reserved() {
+    public DurableStore reserved() {
         return reserved;
     }
 

@@ -22,6 +22,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.batch.Batch;
 import org.hatask.internal.durable.model.ClaimRequest;
@@ -34,7 +35,6 @@ import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.schedule.ScheduleQuery;
 import org.hatask.internal.jdbc.Database;
@@ -222,7 +222,7 @@ abstract class BoundedWorkConformanceTest {
                                 .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                                 .toList()))
                         .hasSize(10));
-        measure("tidy", 100, TaskStore::runMaintenance);
+        measure("tidy", 100, DurableStore::runMaintenance);
         measure("prune", 500, store -> assertThat(store.prune(store.now(), 50)).isEqualTo(50));
         softly.assertAll();
     }
@@ -273,7 +273,7 @@ abstract class BoundedWorkConformanceTest {
             store.submit(List.of(ordered(store, "new"), ordered(store, "halted")));
             assertThat(claimOrdered(store)).hasSize(1);
         });
-        measure("repair", 3000, TaskStore::runMaintenance);
+        measure("repair", 3000, DurableStore::runMaintenance);
         measure(
                 "claim after the repair",
                 5000,
@@ -397,13 +397,13 @@ abstract class BoundedWorkConformanceTest {
         insert("ha_task", prefix, count, "PENDING", Map.of("key_hash", keyHash, "place", "n + 10000000"));
     }
 
-    private static TaskRecord ordered(TaskStore store, String key) {
+    private static TaskRecord ordered(DurableStore store, String key) {
         return TaskRecord.submitted(
                         UUID.randomUUID().toString(), "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
                 .withFlow(new TaskFlow(key, 0, true, null));
     }
 
-    private static List<TaskRecord> claimOrdered(TaskStore store) {
+    private static List<TaskRecord> claimOrdered(DurableStore store) {
         TaskLimit limit = new TaskLimit("mail", Set.of("mail"), 0, new Rate(1000, Duration.ofSeconds(1)), true, true);
         return store.claim(new ClaimRequest(new Lease("w.1", "n1"), ALL, Set.of(), 10, false, List.of(limit), null, 0));
     }
@@ -437,7 +437,7 @@ abstract class BoundedWorkConformanceTest {
                 store -> assertThat(claim(store, "stale")).hasSize(5));
     }
 
-    private static List<TaskRecord> claim(TaskStore store, String task) {
+    private static List<TaskRecord> claim(DurableStore store, String task) {
         return store.claim(request("w.1", Map.of(task, TaskStoreFixture.WANTED), 10));
     }
 
@@ -522,17 +522,17 @@ abstract class BoundedWorkConformanceTest {
                         .allMatch(queue -> queue.due() == TaskCounts.CAP));
     }
 
-    private void measure(String operation, long rowsAtMost, Consumer<TaskStore> action) {
+    private void measure(String operation, long rowsAtMost, Consumer<DurableStore> action) {
         long rows = rowsReadBy(action) - catalogRows;
         LoggerFactory.getLogger(getClass()).info("{}: {} rows read", operation, rows);
         softly.assertThat(rows).as("rows read for: " + operation).isLessThanOrEqualTo(rowsAtMost);
     }
 
-    private long rowsReadBy(Consumer<TaskStore> action) {
+    private long rowsReadBy(Consumer<DurableStore> action) {
         long first = rowsRead();
         long before = rowsRead();
         try (HikariDataSource pool = JdbcTaskStoreFixture.newPool(dataSource);
-                TaskStore store = new JdbcTaskStore(pool, JdbcTaskStoreFixture.settings())) {
+                DurableStore store = new JdbcTaskStore(pool, JdbcTaskStoreFixture.settings())) {
             action.accept(store);
         }
         // In MySQL, reading the counters reads rows too.

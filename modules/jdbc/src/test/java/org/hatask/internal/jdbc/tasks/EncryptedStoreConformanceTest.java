@@ -24,6 +24,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.batch.Batch;
 import org.hatask.internal.durable.batch.BatchStore;
@@ -38,7 +39,6 @@ import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.worker.EngineInternals;
 import org.hatask.internal.jdbc.Schema;
@@ -82,7 +82,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     @Override
-    protected TaskStore newStore() {
+    protected DurableStore newStore() {
         pool = JdbcTaskStoreFixture.newPool(dataSource());
         jdbc = new JdbcTemplate(pool);
         open(Mode.ON, KEY);
@@ -102,7 +102,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     @Override
-    protected TaskStore sameStore() {
+    protected DurableStore sameStore() {
         return open(Mode.ON, KEY);
     }
 
@@ -139,13 +139,13 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         return made;
     }
 
-    private static List<TaskRecord> claim(TaskStore from) {
+    private static List<TaskRecord> claim(DurableStore from) {
         String worker = UUID.randomUUID() + ".1";
         from.workers().register(worker, "n1", "i1", LEASE);
         return from.claim(request(worker, ALL, 10));
     }
 
-    private static TaskRecord submitSecret(TaskStore to) {
+    private static TaskRecord submitSecret(DurableStore to) {
         return to.submit(List.of(task("mail")
                         .arguments(ARGUMENTS)
                         .build(to)
@@ -155,7 +155,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     /** Stores a result, a failure, a running task, two scheduled runs and a task due next month, all with the secret. */
-    private static List<TaskRecord> fill(TaskStore to) {
+    private static List<TaskRecord> fill(DurableStore to) {
         IntStream.range(0, 3).forEach(i -> submitSecret(to));
         List<TaskRecord> running = claim(to);
         Instant now = to.now();
@@ -177,13 +177,13 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
     }
 
     /** Releases the running task from {@link #fill}, and replaces its record in the list. */
-    private static void releaseRunning(TaskStore in, List<TaskRecord> tasks) {
+    private static void releaseRunning(DurableStore in, List<TaskRecord> tasks) {
         TaskRecord running = tasks.remove(tasks.size() - 1);
         TestWrites.write(in, Transitions.release(running, in.now()));
         tasks.addAll(in.find(List.of(running.id())));
     }
 
-    private static void assertHas(TaskStore reader, List<TaskRecord> tasks) {
+    private static void assertHas(DurableStore reader, List<TaskRecord> tasks) {
         assertThat(reader.find(tasks.stream().map(TaskRecord::id).toList())).containsExactlyInAnyOrderElementsOf(tasks);
         assertThat(reader.list(EVERYTHING))
                 .containsExactlyInAnyOrderElementsOf(
@@ -215,7 +215,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
                 .isOne();
     }
 
-    private static void scan(TaskStore scanning) {
+    private static void scan(DurableStore scanning) {
         for (int batch = 0; scanning.checkEncryptionKeys(); batch++) {
             assertThat(batch).isLessThan(100);
         }
@@ -280,7 +280,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
 
     @Test
     void aCheckpointIsEncryptedAndFollowsAChangeOfTheKey() {
-        TaskStore before = openFirst(Mode.ON, OLD);
+        DurableStore before = openFirst(Mode.ON, OLD);
         submitSecret(before);
         TaskRecord running = claim(before).get(0);
         before.journal()
@@ -388,7 +388,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         }
     }
 
-    private static void storeBatch(TaskStore to, String id) {
+    private static void storeBatch(DurableStore to, String id) {
         Batch batch = new Batch(id, Instant.EPOCH);
         batch.newTasks.add(BatchConformanceTest.child(id, 0, TaskState.PENDING, to.now()));
         assertThat(to.batches().write(batch)).isTrue();
@@ -495,7 +495,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         }
     }
 
-    private static String submitOrdered(TaskStore to) {
+    private static String submitOrdered(DurableStore to) {
         return to.submit(List.of(task("mail").build(to).withFlow(new TaskFlow(SECRET, 0, true, null))))
                 .get(0)
                 .id();
@@ -629,7 +629,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         }
 
         @Override
-        TaskStore store() {
+        DurableStore store() {
             return store;
         }
     }

@@ -17,12 +17,12 @@ import org.hatask.TaskState;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.StoreInternals;
 import org.hatask.integration.TasksInH2;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.batch.Batch;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.support.Extended;
 import org.hatask.support.Proof;
@@ -44,7 +44,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 @Extended
 class BatchRecordsTest {
 
-    private static volatile TaskStore store;
+    private static volatile DurableStore store;
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
@@ -60,7 +60,7 @@ class BatchRecordsTest {
     @BeforeEach
     void reset(HaTestCluster cluster) {
         BatchJobs.reset();
-        store = cluster.add("n1", "ha.durable.lease=1h").bean(TaskStore.class);
+        store = cluster.add("n1", "ha.durable.lease=1h").bean(DurableStore.class);
     }
 
     @Test

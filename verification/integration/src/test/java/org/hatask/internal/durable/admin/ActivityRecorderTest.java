@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.NodeLoss;
 import org.hatask.internal.dispatch.TaskStatistics;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,7 +26,7 @@ class ActivityRecorderTest {
     @RegisterExtension
     private final H2Stores stores = new H2Stores();
 
-    private final TaskStore store = stores.openWithClock(() -> Instant.parse("2026-03-01T02:00:30Z"));
+    private final DurableStore store = stores.openWithClock(() -> Instant.parse("2026-03-01T02:00:30Z"));
     private final FlakyStore network = new FlakyStore(store);
     private final Map<String, TaskStatistics.Totals> calls = new HashMap<>();
     private final AtomicLong nanos = new AtomicLong();

@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.model.BatchMember;
 import org.hatask.internal.durable.model.Checkpoint;
@@ -19,7 +20,6 @@ import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -37,7 +37,7 @@ class BatchStateMachineTest {
     private final H2Stores stores = new H2Stores();
 
     private final AtomicLong seconds = new AtomicLong(1000);
-    private final TaskStore tasks = stores.openWithClock(() -> Instant.ofEpochSecond(seconds.get()));
+    private final DurableStore tasks = stores.openWithClock(() -> Instant.ofEpochSecond(seconds.get()));
     private final BatchStore store = tasks.batches();
     private final BatchSweeps sweeps = new BatchSweeps(tasks, store, id -> {});
     private final DataSource otherDatabase = new DriverManagerDataSource("jdbc:h2:mem:");
@@ -51,7 +51,7 @@ class BatchStateMachineTest {
             draft.state = TaskState.STAGED;
             draft.batch = new BatchMember(id, null, true);
         });
-        BatchStaging staging = new BatchStaging(tasks, id, parent, then, () -> {}, () -> true, closed -> {});
+        BatchStaging staging = new BatchStaging(tasks, store, id, parent, then, () -> {}, () -> true, closed -> {});
         staging.open(new Checkpoint());
         return staging;
     }

@@ -25,8 +25,8 @@ import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.watch.StalledSchedule;
 import org.hatask.internal.execute.Tasks;
@@ -74,7 +74,7 @@ class DeclaredSchedulesTest {
     @AutoClose
     private final ScheduleDatabase database = new ScheduleDatabase(START);
 
-    private final TaskStore store = database.store;
+    private final DurableStore store = database.store;
     private final List<TestScheduler> living = new ArrayList<>();
     private final List<Instant> runs = new ArrayList<>();
     private int started;
@@ -357,7 +357,7 @@ class DeclaredSchedulesTest {
         TestScheduler declaring = start("1", "two");
         TestScheduler without = start("2");
         Supplier<List<StalledSchedule>> reported =
-                () -> new StalledSchedules(store).findPaused(without.declared.paused());
+                () -> new StalledSchedules(store, store.schedules()).findPaused(without.declared.paused());
         declaring.schedules.pause("a", "", true);
         pass(1);
         assertThat(reported.get()).isEmpty();
@@ -381,7 +381,7 @@ class DeclaredSchedulesTest {
         database.start(database.task(store.schedules().declared().get(0).run().id()), NodeLoss.RERUN);
         node.schedules.pause("a", "", true);
         settle();
-        StalledSchedules stalled = new StalledSchedules(store);
+        StalledSchedules stalled = new StalledSchedules(store, store.schedules());
 
         database.now = START.plusSeconds(200);
         assertThat(stalled.findPaused(node.declared.paused())).isEmpty();

@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.hatask.NodeLoss;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
@@ -30,7 +30,7 @@ final class ScheduleDatabase implements AutoCloseable {
     /** How many times all declared schedules were read. */
     int fullReads;
 
-    final TaskStore store;
+    final DurableStore store;
     final JdbcTemplate jdbc;
 
     /** A pool, because H2 caches parsed statements for each connection. */
@@ -61,7 +61,7 @@ final class ScheduleDatabase implements AutoCloseable {
             return call.proceed();
         });
         store = intercept(
-                TaskStore.class, real, call -> switch (call.getMethod().getName()) {
+                DurableStore.class, real, call -> switch (call.getMethod().getName()) {
                     case "now" -> now;
                     case "schedules" -> schedules;
                     default -> call.proceed();

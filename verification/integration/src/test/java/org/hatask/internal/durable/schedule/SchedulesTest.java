@@ -35,11 +35,11 @@ import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.execute.Tasks;
@@ -137,7 +137,7 @@ class SchedulesTest {
     @AutoClose
     private final ScheduleDatabase database = new ScheduleDatabase(at("01T12:00"));
 
-    private final TaskStore store = database.store;
+    private final DurableStore store = database.store;
     private final List<ScheduleMissedEvent> missed = new ArrayList<>();
     private final List<TestScheduler> nodes = new ArrayList<>();
     private TaskRecord claimed;

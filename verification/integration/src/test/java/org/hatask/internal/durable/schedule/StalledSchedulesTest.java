@@ -20,6 +20,7 @@ import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.dispatch.FakeHealthGate;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.admin.ActivityRecorder;
 import org.hatask.internal.durable.flow.ClusterLimits;
@@ -27,7 +28,6 @@ import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.watch.StalledSchedule;
 import org.hatask.internal.durable.watch.StandstillDetector;
@@ -68,7 +68,7 @@ class StalledSchedulesTest {
     private final H2Stores stores = new H2Stores();
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-    private final TaskStore store = stores.openWithClock(() -> now);
+    private final DurableStore store = stores.openWithClock(() -> now);
     private final TaskRegistry registry = new TaskRegistry(Stream.of("poll", "single", "slow", "left", "right", "book")
             .map(name -> Tasks.of(Jobs.class, name))
             .toList());
@@ -79,7 +79,7 @@ class StalledSchedulesTest {
             cluster::view,
             new Verdict(cluster::view, new FakeHealthGate(), System::nanoTime),
             new ClusterLimits(store, registry, cluster::view, () -> {}));
-    private final StalledSchedules detector = new StalledSchedules(store);
+    private final StalledSchedules detector = new StalledSchedules(store, store.schedules());
 
     /** Stores a schedule with a run that is due now, and whose id is the name of the task. */
     private void submitRun(String task, Timing timing) {

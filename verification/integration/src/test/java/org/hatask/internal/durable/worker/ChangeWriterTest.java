@@ -20,6 +20,7 @@ import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.durable.H2Stores;
@@ -27,7 +28,6 @@ import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.worker.ChangeWriter.WriteResult;
 import org.junit.jupiter.api.AfterEach;
@@ -49,7 +49,7 @@ class ChangeWriterTest {
     @RegisterExtension
     private final H2Stores stores = new H2Stores();
 
-    private final TaskStore store = stores.open();
+    private final DurableStore store = stores.open();
     private final FlakyStore flaky = new FlakyStore(store);
     private final ChangeWriter writer =
             new ChangeWriter(EngineInternals.writer(flaky.store()), () -> false, "ha-durable-writer");
@@ -224,7 +224,7 @@ class ChangeWriterTest {
 
     @Test
     void changesThatArriveDuringAWriteFormOneBatch() throws Exception {
-        TaskStore observed = Mockito.spy(store);
+        DurableStore observed = Mockito.spy(store);
         JournalStore journal = Mockito.mock(JournalStore.class, AdditionalAnswers.delegatesTo(store.journal()));
         Mockito.doReturn(journal).when(observed).journal();
         List<ClaimedTask> tasks =
@@ -325,8 +325,10 @@ class ChangeWriterTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aChangeWaitsForAnUnavailableOrRejectingStoreUntilAnInterrupt(boolean rejects) throws Exception {
-        TaskStore gone = (TaskStore) Proxy.newProxyInstance(
-                TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
+        DurableStore gone = (DurableStore) Proxy.newProxyInstance(
+                DurableStore.class.getClassLoader(),
+                new Class<?>[] {DurableStore.class},
+                (proxy, method, arguments) -> {
                     Thread.currentThread().interrupt();
                     throw rejects
                             ? new SchemaException("no table", "Create it.", null)

@@ -13,10 +13,10 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.durable.H2Stores;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.model.WorkerStore;
 import org.junit.jupiter.api.AfterEach;
@@ -36,7 +36,7 @@ class WorkerLeaseTest {
 
     private final AtomicLong nanos = new AtomicLong();
     private final InstantSource time = () -> Instant.EPOCH.plusNanos(nanos.get());
-    private final TaskStore store = stores.openWithClock(time);
+    private final DurableStore store = stores.openWithClock(time);
     private final FlakyStore flaky = new FlakyStore(store);
     private final AtomicInteger told = new AtomicInteger();
     private final TaskStoreMonitor watch = new TaskStoreMonitor(time.withZone(ZoneOffset.UTC));

@@ -21,11 +21,11 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.coordination.SimulatedProcess;
 import org.hatask.internal.coordination.Simulation;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.schedule.TestScheduler;
 import org.hatask.internal.execute.Tasks;
@@ -65,7 +65,7 @@ public final class SimulatedSchedule {
     private final Consumer<String> violations;
     private final Consumer<String> eventLog;
     private final SimulatedTaskStore database;
-    private final TaskStore store;
+    private final DurableStore store;
     private final NodeLoss onNodeLoss;
     private final List<Worker> workers = new ArrayList<>();
 
@@ -152,7 +152,7 @@ public final class SimulatedSchedule {
         private final SimulatedProcess process;
         private final ClusterState cluster;
         private boolean isCutOff;
-        private final TaskStore workerStore = database.connect(() -> !isCutOff);
+        private final DurableStore workerStore = database.connect(() -> !isCutOff);
         private final WorkerLease lease;
         private final TaskSupervisor supervisor;
         private final TaskDefinition job;

@@ -23,13 +23,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.WorkerStore;
 import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.ScheduleStore;
@@ -37,7 +37,7 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Simulates the tables that leases, recovery and one schedule use. A real database would be too slow for thousands of simulated hours.
- * The public methods are those of {@link TaskStore}, {@link WorkerStore}, {@link JournalStore} and {@link ScheduleStore}.
+ * The public methods are those of {@link DurableStore}, {@link WorkerStore}, {@link JournalStore} and {@link ScheduleStore}.
  */
 final class SimulatedTaskStore {
 
@@ -54,9 +54,9 @@ final class SimulatedTaskStore {
     }
 
     /** Returns the store as one node sees it. */
-    TaskStore connect(BooleanSupplier isConnected) {
-        Class<?>[] types = {TaskStore.class, ScheduleStore.class, WorkerStore.class, JournalStore.class};
-        return (TaskStore) Proxy.newProxyInstance(getClass().getClassLoader(), types, (proxy, method, arguments) -> {
+    DurableStore connect(BooleanSupplier isConnected) {
+        Class<?>[] types = {DurableStore.class, ScheduleStore.class, WorkerStore.class, JournalStore.class};
+        return (DurableStore) Proxy.newProxyInstance(getClass().getClassLoader(), types, (proxy, method, arguments) -> {
             if (Set.of("schedules", "workers", "journal").contains(method.getName())) {
                 return proxy;
             } else if (!isConnected.getAsBoolean()) {
