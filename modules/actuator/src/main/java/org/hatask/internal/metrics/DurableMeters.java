@@ -89,11 +89,11 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
 
     @Override
     public void start() {
-        if (manager.isRunning() && reassignedTasks == null) {
+        if (manager.runsStoredTasks() && reassignedTasks == null) {
             register(new Meters<>(registry.get(), this));
         }
         // A scheduled run can also fail without a task store, in which case the manager is not running.
-        if (manager.isRunning() || manager.hasScheduledTasks()) {
+        if (manager.runsStoredTasks() || manager.hasScheduledTasks()) {
             Meters<TaskReads> meters = new Meters<>(registry.get(), reads);
             meters.gauge(
                     "ha.durable.failures",
@@ -160,12 +160,12 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
 
     /** Returns whether the cached figures show a backlog of this name. */
     boolean hasBacklog(String task) {
-        return manager.isRunning() && value(figures -> backlog(figures, task)) > 0;
+        return manager.runsStoredTasks() && value(figures -> backlog(figures, task)) > 0;
     }
 
     /** See {@link TaskReads#load}. */
     double load(String task, boolean hasBacklog) {
-        return manager.isRunning() ? reads.load(task, hasBacklog) : 0;
+        return manager.runsStoredTasks() ? reads.load(task, hasBacklog) : 0;
     }
 
     /** Paused tasks and tasks beyond a concurrency do not count, because more nodes would not run them. */

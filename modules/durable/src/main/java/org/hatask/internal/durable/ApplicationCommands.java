@@ -21,7 +21,8 @@ record ApplicationCommands(TaskStoreAccess access, CurrentMode mode, TaskReads r
         if (taskId.equals(ownId) || !Transaction.isOpen() || !access.store().joinsTransaction()) {
             return commands.cancel(taskId).isPresent();
         }
-        boolean cancelled = access.store().cancelInTransaction(taskId, mode::onChanged);
+        boolean cancelled =
+                access.store().cancelInTransaction(taskId, task -> mode.get().onChanged(task));
         if (cancelled) {
             TransactionResult.rejectWaitsInTransaction(taskId);
         }

@@ -1,11 +1,20 @@
 package org.hatask.internal.durable;
 
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.batch.BatchStaging;
+import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.watch.DurableStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The way in which this node runs durable tasks and schedules. {@link TaskManager} chooses the mode once, and describes the methods of the
- * lifecycle. The default methods run nothing. Thread-safe.
+ * lifecycle. The application may submit and change tasks in every mode if there is a store. Thread-safe.
  */
 interface DurableMode {
 
@@ -14,27 +23,44 @@ interface DurableMode {
     DurableStatus status();
 
     /** Dismisses the failures of all schedules of this name, and returns their number. */
-    default int dismissSchedules(String task) {
-        return 0;
-    }
+    int dismissSchedules(String task);
 
-    default void start() {}
+    /** Returns whether the store must record the order of this task's submissions. */
+    boolean isOrdered(TaskDefinition task);
 
-    default boolean hasStoredSchedules() {
-        return true;
-    }
+    /** Returns the staging that receives the submissions of the current thread, or null. */
+    @Nullable
+    BatchStaging staging();
 
-    default @Nullable String check() {
-        return null;
-    }
+    /** Wakes a node for these tasks, unless they are delayed or paused. Called after the commit. */
+    void onSubmitted(List<TaskRecord> tasks);
 
-    default void onProcessDied(String incarnation) {}
+    /** Notifies the pollers after an operator or the application has changed a stored task. */
+    void onChanged(TaskRecord task);
 
-    default void onEngineFailure() {}
+    /** Stores the retry of a task. */
+    Optional<TaskChange> restart(String taskId, UnaryOperator<TaskRecord> rule);
 
-    default void stop() {}
+    /** Returns a future that completes when the task has finished. */
+    CompletableFuture<TaskRecord> resultFuture(String taskId);
 
-    default void finish() {}
+    /** Returns the executor that completes a future of the current thread, with the context that was stored, if there is one. */
+    Executor resultCallbacks(@Nullable String callerContext);
 
-    default void close() {}
+    void start();
+
+    boolean hasStoredSchedules();
+
+    @Nullable
+    String check();
+
+    void onProcessDied(String incarnation);
+
+    void onEngineFailure();
+
+    void stop();
+
+    void finish();
+
+    void close();
 }

@@ -3,12 +3,17 @@ package org.hatask.internal.durable;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.admin.ActivityRecorder;
+import org.hatask.internal.durable.batch.BatchStaging;
 import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.claim.ClaimLoop;
 import org.hatask.internal.durable.claim.TaskSignals;
@@ -234,14 +239,30 @@ class DurableRuntime implements DurableMode {
 
     // The requests of the application and of operators
 
-    /** See {@link ResultPoller#register}. */
-    CompletableFuture<TaskRecord> resultFuture(String taskId) {
+    @Override
+    public boolean isOrdered(TaskDefinition task) {
+        return limits.isOrdered(task.name());
+    }
+
+    @Override
+    public @Nullable BatchStaging staging() {
+        return batches.parents().current();
+    }
+
+    /** Also reopens the batch of the task. */
+    @Override
+    public Optional<TaskChange> restart(String taskId, UnaryOperator<TaskRecord> rule) {
+        return batches.restart(taskId, rule);
+    }
+
+    @Override
+    public CompletableFuture<TaskRecord> resultFuture(String taskId) {
         return awaitedResults.register(taskId);
     }
 
-    /** Returns whether the thread that reads a result also runs the application's callbacks on its future. */
-    boolean completesResultsInPlace() {
-        return false;
+    @Override
+    public Executor resultCallbacks(@Nullable String callerContext) {
+        return dependencies.callbacks().forCurrentCaller(callerContext);
     }
 
     @Override
@@ -253,7 +274,8 @@ class DurableRuntime implements DurableMode {
 
     // The events that give the jobs a reason to run
 
-    void onSubmitted(List<TaskRecord> tasks) {
+    @Override
+    public void onSubmitted(List<TaskRecord> tasks) {
         tasks.stream()
                 .filter(task ->
                         task.isDue(task.submittedAt()) && !watch.backlog().isPaused(task.task()))
@@ -264,7 +286,8 @@ class DurableRuntime implements DurableMode {
         claimLoop.announce(task);
     }
 
-    void onChanged(TaskRecord task) {
+    @Override
+    public void onChanged(TaskRecord task) {
         claimLoop.onChanged(task);
     }
 

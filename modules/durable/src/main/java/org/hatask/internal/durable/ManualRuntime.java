@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.TaskState;
@@ -49,7 +50,7 @@ public final class ManualRuntime {
     }
 
     /** Creates the mode for a test with a task store. */
-    DurableMode createMode(WorkerSettings settings, FailureCache failures) {
+    DurableRuntime createMode(WorkerSettings settings, FailureCache failures) {
         return new TestMode(
                 new WorkerSettings(LEASE, settings.concurrency(), settings.pollInterval(), settings.retention()),
                 failures);
@@ -69,7 +70,7 @@ public final class ManualRuntime {
         }
 
         @Override
-        CompletableFuture<TaskRecord> resultFuture(String taskId) {
+        public CompletableFuture<TaskRecord> resultFuture(String taskId) {
             CompletableFuture<TaskRecord> result = results.register(taskId);
             // The read comes first, so that the caller never seems to wait for a task that has finished.
             results.onSignal(taskId);
@@ -78,8 +79,8 @@ public final class ManualRuntime {
         }
 
         @Override
-        boolean completesResultsInPlace() {
-            return true;
+        public Executor resultCallbacks(@Nullable String callerContext) {
+            return Runnable::run;
         }
 
         @Override

@@ -3,15 +3,18 @@ package org.hatask.internal.durable;
 import java.time.InstantSource;
 import org.hatask.internal.durable.schedule.CoordinatedScheduler;
 import org.hatask.internal.durable.watch.DurableStatus;
+import org.hatask.internal.durable.watch.FailureCache;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the declared schedules on a node without a task store. For durable tasks, the node stays idle. */
-final class SchedulesOnlyMode implements DurableMode {
+final class SchedulesOnlyMode extends IdleMode {
 
     private final CoordinatedScheduler scheduler;
 
-    SchedulesOnlyMode(DurableDependencies dependencies, InstantSource clock) {
+    SchedulesOnlyMode(
+            TaskStoreAccess access, DurableDependencies dependencies, FailureCache failures, InstantSource clock) {
+        super(access, dependencies.callbacks(), failures);
         scheduler = new CoordinatedScheduler(dependencies.declaredTasks(), dependencies, clock);
     }
 

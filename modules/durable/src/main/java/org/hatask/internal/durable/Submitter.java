@@ -40,7 +40,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
 
     /** Stores the tasks as children if the current thread is in a batch, and otherwise as ordinary tasks. */
     List<TaskRecord> submitOrStage(List<Submission> submissions) {
-        BatchStaging staging = mode.staging();
+        BatchStaging staging = mode.get().staging();
         return staging == null ? submit(submissions) : stage(staging, submissions);
     }
 
@@ -66,7 +66,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
                     .mapToObj(i -> toRecord(submissions.get(i), ids.get(i), now))
                     .toList();
             Consumer<List<TaskRecord>> onStored = storedRecords -> {
-                mode.onSubmitted(records);
+                mode.get().onSubmitted(records);
                 stored.accept(storedRecords);
             };
             if (Transaction.isOpen() && !store.joinsTransaction()) {
@@ -159,7 +159,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
                 id,
                 now,
                 engine.cluster().state().view().self().id(),
-                submission.call().taskKey() != null && mode.isOrdered(task),
+                submission.call().taskKey() != null && mode.get().isOrdered(task),
                 OnFailure.describe(engine.tasks(), task, AttemptJournal.currentTaskSkipsDefault()));
     }
 }

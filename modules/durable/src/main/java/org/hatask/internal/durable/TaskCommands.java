@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Changes stored tasks, for operators and for the application. {@link #cancel}, {@link #cancelByKey}, {@link #retry} and
- * {@link #runNow} need only a task store, and {@link #dismissSchedules} works on every node. The other commands need a running
- * manager. Thread-safe.
+ * {@link #runNow} need only a task store, and {@link #dismissSchedules} works on every node. The other commands need a node
+ * that {@linkplain TaskManager#runsStoredTasks runs stored tasks}. Thread-safe.
  */
 public record TaskCommands(TaskStoreAccess access, CurrentMode mode, TaskReads reads) {
 
@@ -103,7 +103,7 @@ public record TaskCommands(TaskStoreAccess access, CurrentMode mode, TaskReads r
                                 task -> apply(action, task),
                                 task -> action == BulkChange.Action.RETRY && task.batch() != null,
                                 (id, rule) -> write(action, id, rule),
-                                mode::onChanged)
+                                task -> mode.get().onChanged(task))
                         .run(page, System::nanoTime);
         if (result.next() == null) {
             refreshFailures();
@@ -193,14 +193,13 @@ public record TaskCommands(TaskStoreAccess access, CurrentMode mode, TaskReads r
             }
         };
         Optional<TaskRecord> changed = write(action, taskId, rule).map(TaskChange::after);
-        changed.ifPresent(mode::onChanged);
+        changed.ifPresent(task -> mode.get().onChanged(task));
         return changed;
     }
 
     private Optional<TaskChange> write(BulkChange.Action action, String taskId, UnaryOperator<TaskRecord> rule) {
-        // A running node also reopens the batch of a retried task.
-        return action == BulkChange.Action.RETRY && mode.get() instanceof DurableRuntime runtime
-                ? runtime.batches.restart(taskId, rule)
+        return action == BulkChange.Action.RETRY
+                ? mode.get().restart(taskId, rule)
                 : access.store().change(taskId, rule);
     }
 

@@ -20,7 +20,7 @@ record TaskFutures(Submitter submitter, ResultDecoder decoder, CurrentMode mode,
 
     /** Submits the call of a method that returns a future, and returns that future. */
     CompletableFuture<@Nullable Object> submit(Submission submission) {
-        if (mode.staging() != null) {
+        if (mode.get().staging() != null) {
             submitter.submitOrStage(List.of(submission));
             return resultOfUnreleasedChild(submission.call().task().name());
         }
@@ -37,7 +37,7 @@ record TaskFutures(Submitter submitter, ResultDecoder decoder, CurrentMode mode,
                 .get(0);
         // The task may be stored only after a commit, when the thread can have another context.
         Executor callbacks =
-                mode.resultCallbacks(StoredContext.parse(record.context()).values());
+                mode.get().resultCallbacks(StoredContext.parse(record.context()).values());
         stored.thenRun(() -> completeWhenFinished(id, Function.identity(), result, callbacks));
         return result;
     }
@@ -46,11 +46,11 @@ record TaskFutures(Submitter submitter, ResultDecoder decoder, CurrentMode mode,
     <T> CompletableFuture<@Nullable T> result(String taskId, Class<T> type) {
         requireArgument(taskId, "id of the task");
         requireArgument(type, "type of the result");
-        if (mode.staging() != null && commands.explainUnreleased(taskId).isPresent()) {
+        if (mode.get().staging() != null && commands.explainUnreleased(taskId).isPresent()) {
             return resultOfUnreleasedChild(taskId);
         }
         CompletableFuture<@Nullable T> result = new TransactionResult<>(taskId);
-        completeWhenFinished(taskId, type::cast, result, mode.resultCallbacks(null));
+        completeWhenFinished(taskId, type::cast, result, mode.get().resultCallbacks(null));
         return result;
     }
 
@@ -60,7 +60,7 @@ record TaskFutures(Submitter submitter, ResultDecoder decoder, CurrentMode mode,
             Function<@Nullable Object, @Nullable T> cast,
             CompletableFuture<@Nullable T> result,
             Executor callbacks) {
-        CompletableFuture<TaskRecord> finished = mode.resultFuture(taskId);
+        CompletableFuture<TaskRecord> finished = mode.get().resultFuture(taskId);
         finished.whenCompleteAsync(
                 (record, error) -> {
                     if (record == null) {

@@ -70,30 +70,29 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
 
     @Override
     public void start() {
-        if (mode.get().equals(mode.idle)) {
-            mode.set(chooseMode());
+        if (mode.isIdle()) {
+            chooseMode();
             mode.get().start();
         }
     }
 
-    private DurableMode chooseMode() {
+    private void chooseMode() {
         dependencies.declaredTasks().forEach(Timetable::checkDeclared);
         TaskRegistry registry = dependencies.registry().get();
         ManualRuntime test = manual;
         if (!hasStore()) {
             new TaskStoreCheck(dependencies.storeAdvice()).checkWithoutStore(registry);
             // A test runs each schedule itself.
-            return test != null || dependencies.declaredTasks().isEmpty()
-                    ? mode.idle
-                    : new SchedulesOnlyMode(dependencies, () -> Instant.now().plus(clockOffset));
+            if (test == null && !dependencies.declaredTasks().isEmpty()) {
+                mode.runSchedulesOnly(new SchedulesOnlyMode(
+                        access, dependencies, mode.failures, () -> Instant.now().plus(clockOffset)));
+            }
+        } else if (test == null && hasTasks()) {
+            mode.runStoredTasks(new DurableRuntime(access, dependencies, workerSettings.get(), mode.failures));
+        } else if (test != null && (hasTasks() || hasScheduledTasks())) {
+            // A test can also run a schedule that is switched off.
+            mode.runStoredTasks(test.createMode(workerSettings.get(), mode.failures));
         }
-        // A test can also run a schedule that is switched off.
-        if (!hasTasks() && (test == null || !hasScheduledTasks())) {
-            return mode.idle;
-        }
-        return test != null
-                ? test.createMode(workerSettings.get(), mode.failures)
-                : new DurableRuntime(access, dependencies, workerSettings.get(), mode.failures);
     }
 
     @Override
@@ -139,8 +138,14 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         mode.get().onEngineFailure();
     }
 
+    /** Tells Spring whether the manager has started a mode. For the application and operators, see {@link #runsStoredTasks}. */
     @Override
     public boolean isRunning() {
+        return !mode.isIdle();
+    }
+
+    /** Returns whether this node now runs the tasks of a task store. */
+    public boolean runsStoredTasks() {
         return mode.findRuntime().isPresent();
     }
 
@@ -157,9 +162,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
     @Override
     public void close() {
         DurableMode last = mode.get();
-        if (last instanceof DurableRuntime) {
-            mode.set(mode.idle); // No caller may use the runtime any longer.
-        }
+        mode.leaveRuntime();
         last.close();
     }
 
@@ -178,7 +181,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         mode.get().onProcessDied(incarnation);
     }
 
-    /** Returns a sentence that explains why the manager is not running. */
+    /** Returns a sentence that explains why this node {@linkplain #runsStoredTasks runs no stored tasks}. */
     public String notRunningReason() {
         return access.notRunningReason();
     }
@@ -205,7 +208,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
     /**
      * Returns the schedules of the cluster.
      *
-     * @throws HaException if the manager is not running
+     * @throws HaException if this node runs no stored tasks
      */
     public Schedules schedules() {
         return mode.runtime().schedules.schedules();
@@ -214,7 +217,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
     /**
      * Returns the limits of the cluster.
      *
-     * @throws HaException if the manager is not running
+     * @throws HaException if this node runs no stored tasks
      */
     public ClusterLimits limits() {
         return mode.runtime().limits;
@@ -223,7 +226,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
     /**
      * Returns the batches of the cluster.
      *
-     * @throws HaException if the manager is not running
+     * @throws HaException if this node runs no stored tasks
      */
     public Batches batches() {
         return mode.runtime().batches;

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads durable tasks and their status, for operators and for the application. A method that needs the limits or the backlog throws an
- * {@link HaException} if the manager is not running. Thread-safe.
+ * {@link HaException} if this node runs no stored tasks. Thread-safe.
  */
 public final class TaskReads {
 
@@ -164,7 +164,7 @@ public final class TaskReads {
                 && mode.runtime().watch.standstills().waitsAsSuspect(task);
     }
 
-    /** Returns the cached status of durable tasks; null if the manager is not running and no schedule has a problem. */
+    /** Returns the cached status of durable tasks; null if this node runs no stored tasks and no schedule has a problem. */
     public @Nullable DurableStatus status() {
         return mode.get().status();
     }

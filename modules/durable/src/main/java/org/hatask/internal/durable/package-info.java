@@ -14,7 +14,7 @@
  * </ul>
  *
  * <p>The classes have no circle. From the top: {@code TaskManager} creates the modes and their users.
- * The API, the commands and the reads use {@code CurrentMode}, which leads to the running mode, or acts without one.
+ * The API, the commands and the reads use {@code CurrentMode}, which leads to the running mode, or to the {@code IdleMode}.
  * All of them get the store from {@code TaskStoreAccess}.
  * So a submission flows from {@code Submitter} to the store, and then through {@code CurrentMode} to the wake-up of a node.
  */

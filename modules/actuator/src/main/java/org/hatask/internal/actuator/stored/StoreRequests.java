@@ -62,7 +62,7 @@ public final class StoreRequests {
     }
 
     static void requireRunning(TaskManager manager) {
-        if (!manager.isRunning()) {
+        if (!manager.runsStoredTasks()) {
             throw new RequestException(404, manager.notRunningReason());
         }
     }
