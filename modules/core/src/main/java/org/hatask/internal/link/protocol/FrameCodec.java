@@ -301,7 +301,7 @@ public final class FrameCodec {
         List<String> full = readTaskNames(in, "number of full tasks");
         long epoch = in.getLong();
         Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
-        List<CallCounts> calls = in.hasRemaining() ? readCallCounts(in) : List.of();
+        List<CallCounts> calls = readCallCounts(in);
         // Skip the fields that a later version may append.
         in.position(in.limit());
         return new Frame.Heartbeat(
