@@ -1,7 +1,5 @@
 package org.hatask.internal.dispatch;
 
-import java.net.ConnectException;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * leaving nor draining.
  *
  * <p>The crashes during the calls that the method has made count too, because a retry repeats those calls. Only the node that made such a
- * call has the proof, so the call's error carries the proof as a suppressed {@link ConnectException}. Not thread-safe.
+ * call has the proof, so the call's error carries a {@link CrashProof}. Not thread-safe.
  */
 final class LostNodes {
 
@@ -50,19 +48,15 @@ final class LostNodes {
     /** Adds the proof to the error of the last lost attempt, if its node has crashed. */
     void markIfCrashed(Node node, Throwable error) {
         if (wasUp && environment.hasCrashed().test(node)) {
-            mark(error, node.id());
+            CrashProof.addTo(error, node.id());
         }
-    }
-
-    private static void mark(Throwable error, String node) {
-        error.addSuppressed(new ConnectException("Node " + node + " has crashed: it refuses connections"));
     }
 
     /** Records the error if it reports a crash. */
     void record(Throwable error) {
         if (error instanceof TaskOutcomeUnknownException loss
                 && loss.reason() == Reason.LOST
-                && Arrays.stream(loss.getSuppressed()).anyMatch(ConnectException.class::isInstance)) {
+                && CrashProof.isIn(loss)) {
             losses.put(loss.node(), loss);
             environment.view().get().member(loss.node()).map(Node::incarnation).ifPresent(lostIncarnations::add);
         }
@@ -95,7 +89,7 @@ final class LostNodes {
         String lastNode = String.valueOf(all.get(all.size() - 1).node());
         var error = new TaskOutcomeUnknownException(
                 message, call.task().name(), call.id(), lastNode, Reason.LOST, all.get(0));
-        mark(error, lastNode);
+        CrashProof.addTo(error, lastNode);
         return error;
     }
 }
