@@ -3,6 +3,7 @@ package org.hatask.internal.execute.pool;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.Timeouts;
 
@@ -16,16 +17,22 @@ public final class CallbackThreads implements Executor, AutoCloseable {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     private final CachedThreads threads;
+    private final Executor retryTimer;
 
     /** Wakes one thread at a time, so that a burst of short jobs does not start a thread for each job. */
     private final FairPool jobs;
 
-    /** When the latest retry is due. The pool starts one thread at a time, so there is no concurrent writer. */
-    private volatile long retryNanos = System.nanoTime();
+    private final AtomicBoolean isRetryPending = new AtomicBoolean();
 
     CallbackThreads(CachedThreads threads, int maxThreads) {
+        this(threads, maxThreads, CallbackThreads::runAfterDelay);
+    }
+
+    /** @param retryTimer runs an action after the delay between two tries to start a thread */
+    CallbackThreads(CachedThreads threads, int maxThreads, Executor retryTimer) {
+        this.retryTimer = retryTimer;
         this.threads = threads;
-        this.jobs = new FairPool(maxThreads, this::start, true);
+        this.jobs = new FairPool(maxThreads, threads::start, true, this::retryLater);
     }
 
     /** Returns threads without a limit, so that no job waits for another job to finish. */
@@ -47,19 +54,19 @@ public final class CallbackThreads implements Executor, AutoCloseable {
         jobs.execute("callbacks", job);
     }
 
-    private void start(Runnable work) {
-        try {
-            threads.start(work);
-        } catch (OutOfMemoryError noThread) {
-            // Otherwise the jobs would wait until a further job arrives.
-            long now = System.nanoTime();
-            if (now - retryNanos >= 0) {
-                retryNanos = now + RETRY_DELAY.toNanos();
-                Timeouts.completeAfter(new CompletableFuture<>(), true, RETRY_DELAY.toNanos())
-                        .thenRun(jobs::resume);
-            }
-            throw noThread;
+    /** Without a retry, the jobs would wait until a further job arrives. */
+    private void retryLater() {
+        if (isRetryPending.compareAndSet(false, true)) {
+            retryTimer.execute(() -> {
+                isRetryPending.set(false);
+                jobs.resume();
+            });
         }
+    }
+
+    private static void runAfterDelay(Runnable action) {
+        Timeouts.completeAfter(new CompletableFuture<>(), true, RETRY_DELAY.toNanos())
+                .thenRun(action);
     }
 
     /** Ends the idle threads. Later jobs still run, because every future must complete. */

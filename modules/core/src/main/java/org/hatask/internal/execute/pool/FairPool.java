@@ -39,6 +39,7 @@ public final class FairPool {
 
     private final Executor threads;
     private final boolean reuseThreads;
+    private final Runnable onNoThread;
 
     /** A job that occupies a slot. */
     private static final class PoolJob {
@@ -53,15 +54,22 @@ public final class FairPool {
         }
     }
 
+    /** Creates a pool whose owner calls {@link #resume()} periodically. */
+    FairPool(int maxThreadsPerTask, Executor threads, boolean reuseThreads) {
+        this(maxThreadsPerTask, threads, reuseThreads, () -> {});
+    }
+
     /**
      * @param maxThreadsPerTask the maximum number of threads for one task, at least 1; see {@link FairShares}
      * @param threads must run each command immediately, and pass it no context; see {@link CachedThreads}
      * @param reuseThreads whether a thread continues with the next job instead of ending
+     * @param onNoThread runs after a thread could not be started, when {@link #resume()} can already try again
      */
-    FairPool(int maxThreadsPerTask, Executor threads, boolean reuseThreads) {
+    FairPool(int maxThreadsPerTask, Executor threads, boolean reuseThreads, Runnable onNoThread) {
         this.slots = new FairShares(maxThreadsPerTask);
         this.threads = threads;
         this.reuseThreads = reuseThreads;
+        this.onNoThread = onNoThread;
     }
 
     /**
@@ -162,6 +170,7 @@ public final class FairPool {
                     return;
                 }
             }
+            onNoThread.run();
             log.error(
                     "No thread could be started for waiting tasks; trying again shortly."
                             + " If this repeats, check the memory and the thread limit of the process",

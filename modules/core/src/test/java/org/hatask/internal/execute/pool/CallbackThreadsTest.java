@@ -34,6 +34,24 @@ class CallbackThreadsTest {
 
     @Test
     void jobsForWhichNoThreadCouldBeStartedRunLaterWithoutAFurtherJob() {
+        try (CallbackThreads threads = new CallbackThreads(failingThreeTimes(), 1)) {
+            threads.execute(() -> done.add(1));
+            threads.execute(() -> done.add(2));
+
+            await().atMost(LONG).untilAsserted(() -> assertThat(done).containsExactly(1, 2));
+        }
+    }
+
+    @Test
+    void aRetryThatIsDueBeforeTheFailedStartHasReturnedIsNotLost() {
+        try (CallbackThreads threads = new CallbackThreads(failingThreeTimes(), 1, Runnable::run)) {
+            threads.execute(() -> done.add(1));
+
+            await().atMost(LONG).untilAsserted(() -> assertThat(done).containsExactly(1));
+        }
+    }
+
+    private static CachedThreads failingThreeTimes() {
         AtomicInteger starts = new AtomicInteger();
         ThreadFactory starved = work -> {
             if (starts.incrementAndGet() <= 3) {
@@ -41,11 +59,6 @@ class CallbackThreadsTest {
             }
             return EngineThreads.create("test", work);
         };
-        try (CallbackThreads threads = new CallbackThreads(new CachedThreads(starved, LONG), 1)) {
-            threads.execute(() -> done.add(1));
-            threads.execute(() -> done.add(2));
-
-            await().atMost(LONG).untilAsserted(() -> assertThat(done).containsExactly(1, 2));
-        }
+        return new CachedThreads(starved, LONG);
     }
 }
