@@ -163,28 +163,7 @@
                   <compilerArgs combine.children="append">
                     <!-- Checks all comments. JavadocTest checks that the API has them. -->
                     <arg>-Xdoclint:all/private,-missing</arg>
-                    <arg>-XDcompilePolicy=simple</arg>
-                    <arg>--should-stop=ifError=FLOW</arg>
-                    <!--
-                      Runs NullAway and the default checks of Error Prone, except:
-                      ArrayRecordComponent: records carry frames and arguments without copying them.
-                      FutureReturnValueIgnored: reports every callback on a CompletableFuture, and every timer.
-                      ThreadLocalUsage: several nodes can share a JVM, so the state of a node must not be static.
-                    -->
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:ThreadLocalUsage:OFF</arg>
                   </compilerArgs>
-                  <annotationProcessorPaths>
-                    <path>
-                      <groupId>com.google.errorprone</groupId>
-                      <artifactId>error_prone_core</artifactId>
-                      <version>${errorprone.version}</version>
-                    </path>
-                    <path>
-                      <groupId>com.uber.nullaway</groupId>
-                      <artifactId>nullaway</artifactId>
-                      <version>${nullaway.version}</version>
-                    </path>
-                  </annotationProcessorPaths>
                 </configuration>
               </execution>
             </executions>
