@@ -1,4 +1,4 @@
-# Runs .ci/run for every change. Runs the proofs and tries a release every night, and on request.
+# Runs .ci/run for every change. Runs the proofs, and tries an upgrade and a release every night, and on request.
 name: CI
 
 on:
@@ -23,7 +23,7 @@ jobs:
       fail-fast: false
       matrix:
         java: [17, 25]
-        script: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["run"]' || '["proof", "release-check"]') }}
+        script: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["run"]' || '["proof", "upgrade-check", "release-check"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.script == 'proof' && 300 || 90 }}
     # .ci/install needs root and the packages of Debian.
@@ -42,6 +42,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # .ci/upgrade-check builds an earlier commit. 0 fetches the full history.
+          fetch-depth: ${{ matrix.script == 'upgrade-check' && '0' || '1' }}
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -57,6 +59,8 @@ jobs:
           path: /root/.m2/repository
           key: maven-${{ matrix.script }}-${{ matrix.java }}-${{ hashFiles('**/pom.xml') }}
           restore-keys: maven-
+      - if: matrix.script == 'upgrade-check'
+        run: bash .ci/install
       - run: .ci/${{ matrix.script }}
       - if: failure()
         uses: actions/upload-artifact@v6

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = ".ci/upgrade-check [<commit>]",
         description =
-                "Rolls a cluster from a commit to the working tree and back. The default commit is the last release.")
+                "Rolls a cluster from a commit to the working tree and back. The default is the newest listed format.")
 public final class UpgradeCheck extends ToolCommand {
 
     private enum Database {
