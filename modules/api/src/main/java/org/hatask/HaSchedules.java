@@ -35,6 +35,10 @@ public interface HaSchedules {
      * unless the second time has passed too, or this schedule has run that time or a later one, also before a removal. So each call with
      * a fresh "now" causes a run.
      *
+     * <p>The schedule stores the thread's values that are registered with Micrometer's context propagation, such as a tenant, and each run
+     * gets them. The MDC, the trace and the user are not stored. A stored value that this thread does not have is kept. Changed values alone
+     * cause no run.
+     *
      * @param task the name of a task with {@link Delivery#DURABLE}
      * @param id 1 to 150 characters, unique among the schedules of the task
      * @param timing determines the scheduled times
@@ -43,6 +47,7 @@ public interface HaSchedules {
      * @throws IllegalArgumentException if this node has no such durable task, the arguments do not match its parameters, the id or
      *     the cron expression is invalid, the interval or period exceeds 1000 years, the task's limit is ordered, or its method security
      *     needs a user, which a scheduled run does not have
+     * @throws HaTaskRejectedException if a registered value cannot be copied, or the values are too long
      */
     HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments);
 

@@ -88,6 +88,7 @@ class DurableRuntime implements DurableMode {
                 cluster,
                 registry,
                 dependencies.codec(),
+                dependencies.executor().callerContext(),
                 dependencies.declaredTasks(),
                 access::nextId,
                 this::onChanged,

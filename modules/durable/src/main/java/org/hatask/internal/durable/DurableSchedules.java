@@ -46,10 +46,12 @@ public record DurableSchedules(CallChecker calls, TaskStoreAccess access, Curren
                     "Task '" + task + "' cannot have a schedule, because its limit is ordered, and"
                             + " a schedule has no place in the order of its key. Schedule another task that submits this one.");
         }
+        // The schedule may be stored only after a commit, when the thread can have other values.
+        String context = schedules().captureContext(call.task());
         return write(
                 "schedule '" + id + "' of task " + task,
-                schedules -> schedules.preview(call, id, timing),
-                schedules -> schedules.put(call, id, timing));
+                schedules -> schedules.preview(call, context, id, timing),
+                schedules -> schedules.put(call, context, id, timing));
     }
 
     /** Writes at once. In a transaction that the store cannot join, returns the expected result, and writes after the commit. */

@@ -197,6 +197,29 @@ abstract class SchemaConformanceTest {
     }
 
     @Test
+    void tablesOfTheFirstVersionAreRefusedWithTheirRemedyOrMigrated() throws Exception {
+        start(true, 1);
+        Schema checking = new Schema("ha_", Schema.Mode.CHECK);
+        if (database != Database.H2) {
+            assertThatExceptionOfType(SQLException.class)
+                    .isThrownBy(() -> start(dataSource, checking))
+                    .withMessageContaining("has version 1")
+                    .extracting(
+                            error -> checking.problem("shop", database.dialect(), error)
+                                    .remedy(),
+                            STRING)
+                    .contains(database.latestScript(), "ha.jdbc.initialize-schema=always");
+        }
+
+        start(true, CURRENT);
+
+        assertThat(jdbc.queryForList("SELECT caller_context FROM ha_schedule")).isEmpty();
+        assertThat(jdbc.queryForList("SELECT DISTINCT database_id FROM ha_schema"))
+                .hasSize(1);
+        start(false, 1);
+    }
+
+    @Test
     void aLaterVersionIsAppliedOnceAndOnlyIfAllowed() throws Exception {
         start(true, CURRENT);
         jdbc.update("INSERT INTO ha_fence (name, epoch, passes) VALUES ('a', 1, 0)");
@@ -339,7 +362,7 @@ abstract class SchemaConformanceTest {
                 .findFirst()
                 .orElseThrow()
                 .text()
-                .replaceAll("\\b2\\b", String.valueOf(NEXT));
+                .replaceAll("\\b3\\b", String.valueOf(NEXT));
     }
 
     private void start(DataSource source, Schema schema) throws SQLException {

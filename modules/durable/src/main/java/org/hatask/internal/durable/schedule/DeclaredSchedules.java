@@ -219,7 +219,7 @@ final class DeclaredSchedules {
 
     RunTemplate template(TaskDefinition task) {
         byte[] noArguments = node.codec().writeArguments(task, new Object[0]);
-        return RunTemplate.of(node.registry(), task, new String(noArguments, StandardCharsets.UTF_8), null);
+        return RunTemplate.of(node.registry(), task, new String(noArguments, StandardCharsets.UTF_8), "", null);
     }
 
     /** Adds the declaration of this node, and applies its settings if that declaration is the newest. */
@@ -227,7 +227,8 @@ final class DeclaredSchedules {
         Instant now = tasks.now();
         RunTemplate template = template(task);
         Declarations.Declaration own = Declarations.Declaration.of(
-                node.self(), task.schedule().timings() + " " + task.schedule().misfire() + " " + template);
+                node.self(),
+                task.schedule().timings() + " " + task.schedule().misfire() + " " + template.declaredText());
         Schedule joined = schedule.edit(draft -> {
             draft.declarations = draft.declarations.withDeclaration(own, now).retainNodes(liveNodes::contains, now);
             draft.timetable = hasExpired(schedule) ? draft.timetable.restartAt(now) : draft.timetable;

@@ -88,7 +88,7 @@ public record Schedule(
         declaredTimings = declaredTimings == null ? null : Timetable.validate(declaredTimings);
         // The row of a removed schedule stays for up to a day, and should not keep the arguments for that long.
         if (!identity.isDeclared() && endedAt != null && run == null) {
-            template = new RunTemplate("", null, 1, 0, null);
+            template = new RunTemplate("", "", null, 1, 0, null);
         }
     }
 
@@ -211,9 +211,9 @@ public record Schedule(
         return task.isWaiting() && (hasStopped || (hasRun(RunKind.PLANNED) && isSuperseded));
     }
 
-    /** Returns whether a pause or new arguments deny a planned run its first attempt. */
+    /** Returns whether a pause, new arguments or new thread-local values deny a planned run its first attempt. */
     boolean forbidsStartOf(TaskRecord task) {
-        return paused || (!isBeforeStart(task) && !task.arguments().equals(template.arguments()));
+        return paused || (!isBeforeStart(task) && !template.matches(task));
     }
 
     /** Returns whether a pause keeps the run waiting. A pause cancels any other planned run before its first attempt. */

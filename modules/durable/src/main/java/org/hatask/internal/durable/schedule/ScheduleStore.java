@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the schedules, in the database of the {@link TaskStore} and with its exceptions. A row that cannot be read is left out of all
- * results. A <em>summary</em> is a schedule without its arguments and task key, and must not be written. Thread-safe.
+ * results. A <em>summary</em> is a schedule without its arguments, context and task key, and must not be written. Thread-safe.
  */
 public interface ScheduleStore {
 

@@ -327,7 +327,8 @@ final class Scheduler {
         RunTemplate template = node.registry()
                 .find(schedule.identity().task())
                 .filter(task -> !schedule.identity().isDeclared())
-                .map(task -> RunTemplate.of(node.registry(), task, stored.arguments(), stored.taskKey()))
+                .map(task ->
+                        RunTemplate.of(node.registry(), task, stored.arguments(), stored.context(), stored.taskKey()))
                 .orElse(stored);
         return template.toTask(
                 node.taskIds().get(),

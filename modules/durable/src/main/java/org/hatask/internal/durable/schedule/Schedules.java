@@ -80,9 +80,18 @@ public final class Schedules {
         this.pollSoon = pollSoon;
     }
 
-    /** Stores a schedule, or changes the schedule with the same id. Writes nothing if the schedule is unchanged. */
-    public HaSchedule put(CheckedCall call, String id, Timing timing) {
-        Schedule wanted = newSchedule(call, id, timing);
+    /** Returns the {@link RunTemplate#context} for a put by the current thread. */
+    public String captureContext(TaskDefinition task) {
+        return node.callerContext().captureValues(task.name());
+    }
+
+    /**
+     * Stores a schedule, or changes the schedule with the same id. Writes nothing if the schedule is unchanged.
+     *
+     * @param context the result of {@link #captureContext}
+     */
+    public HaSchedule put(CheckedCall call, String context, String id, Timing timing) {
+        Schedule wanted = newSchedule(call, context, id, timing);
         Optional<Schedule> stored = findActive(call.task().name(), id);
         Function<Schedule, Optional<Change>> rule = existing -> Optional.of(new Change(replace(existing, wanted)));
         Supplier<Optional<Change>> insert = () -> {
@@ -100,18 +109,18 @@ public final class Schedules {
     }
 
     /** Returns the result that {@link #put} will have, and writes nothing. */
-    public HaSchedule preview(CheckedCall call, String id, Timing timing) {
-        Schedule wanted = newSchedule(call, id, timing);
+    public HaSchedule preview(CheckedCall call, String context, String id, Timing timing) {
+        Schedule wanted = newSchedule(call, context, id, timing);
         Optional<Schedule> stored = findActive(call.task().name(), id);
         return view(stored.map(existing -> replace(existing, wanted)).orElse(wanted))
                 .schedule();
     }
 
-    private Schedule newSchedule(CheckedCall call, String id, Timing timing) {
+    private Schedule newSchedule(CheckedCall call, String context, String id, Timing timing) {
         Instant now = tasks.now();
         TaskDefinition task = call.task();
         Schedule.Identity identity = new Schedule.Identity(task.name(), id);
-        RunTemplate template = RunTemplate.of(node.registry(), task, call.arguments(), call.taskKey());
+        RunTemplate template = RunTemplate.of(node.registry(), task, call.arguments(), context, call.taskKey());
         tasks.requireStorable(template.toTask("", identity, now, now, ""));
         Timetable times = Timetable.create(List.of(timing), now, null);
         return Schedule.create(identity, now, times, task.schedule().misfire(), template)
@@ -119,10 +128,17 @@ public final class Schedules {
     }
 
     /** Applies the wanted settings. A removed schedule starts anew, but waits for its last run and repeats no time. */
-    private static Schedule replace(Schedule existing, Schedule wanted) {
+    private Schedule replace(Schedule existing, Schedule wanted) {
         Instant now = wanted.createdAt();
         if (existing.isActive()) {
-            return existing.withSettings(wanted.timetable().timings(), wanted.misfire(), wanted.template(), now);
+            // A put during the application's startup has no tenant, and must not erase the stored one.
+            String values = node.callerContext()
+                    .merge(
+                            existing.identity().task(),
+                            wanted.template().values(),
+                            existing.template().values());
+            RunTemplate template = wanted.template().withValues(values);
+            return existing.withSettings(wanted.timetable().timings(), wanted.misfire(), template, now);
         }
         RunHistory before = existing.history();
         return wanted.inPlaceOf(existing)

@@ -7,6 +7,7 @@ import org.hatask.HaEvent;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -23,6 +24,7 @@ public record SchedulingNode(
         ClusterState cluster,
         TaskRegistry registry,
         TaskCodec codec,
+        CallerContext callerContext,
         List<TaskDefinition> declaredTasks,
         Supplier<String> taskIds,
         Consumer<TaskRecord> onChanged,

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.hatask.HaEvent;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.DurableStore;
@@ -30,7 +31,14 @@ public final class TestScheduler {
         worker = incarnation + ".1";
         registry = new TaskRegistry(List.of(tasks));
         SchedulingNode node = new SchedulingNode(
-                cluster, registry, Tasks.CODEC, List.of(tasks), () -> worker + "-" + ++lastId, run -> {}, events);
+                cluster,
+                registry,
+                Tasks.CODEC,
+                CallerContext.NONE,
+                List.of(tasks),
+                () -> worker + "-" + ++lastId,
+                run -> {},
+                events);
         declared = new DeclaredSchedules(store, store.schedules(), node, (task, continueWith) -> true);
         scheduler = new Scheduler(store, store.schedules(), node, declared);
         schedules = new Schedules(store, store.schedules(), node, scheduler, () -> {});

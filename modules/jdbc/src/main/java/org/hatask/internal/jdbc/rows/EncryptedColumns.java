@@ -86,6 +86,20 @@ public final class EncryptedColumns {
                 .collect(Collectors.joining("', '", "COALESCE(" + KEY_ID + ", 'none') IN ('", "')"));
     }
 
+    /** Returns the SQL condition that a column is null, or has a value whose key this node {@linkplain #accepts accepts}. */
+    public String condition(String column) {
+        Stream<String> plain = mode == Mode.ON
+                ? Stream.of()
+                : Stream.of(column + " NOT LIKE '" + PREFIX + "%'", hasKey(column, NO_KEY));
+        return Stream.concat(sealer.keyIds().stream().map(keyId -> hasKey(column, keyId)), plain)
+                .collect(Collectors.joining(" OR ", "(" + column + " IS NULL OR ", ")"));
+    }
+
+    /** Returns the SQL condition that the value of a column has this key id, which must be one of this node. */
+    public static String hasKey(String column, String keyId) {
+        return column + " LIKE '" + PREFIX + keyId + ":%'";
+    }
+
     /** Returns whether accepted values with this key id must be written again. */
     public boolean isOutdated(@Nullable String keyId) {
         return keyId == null ? mode != Mode.OFF : !keyId.equals(sealer.keyIds().get(0));

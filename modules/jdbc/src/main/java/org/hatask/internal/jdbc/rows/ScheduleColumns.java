@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,6 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Misfire;
 import org.hatask.Timing;
+import org.hatask.internal.durable.model.Sealer;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.schedule.Declarations;
@@ -32,8 +34,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts a {@link Schedule} to and from its row. With encryption, the columns with application data are encrypted, and the column {@code
  * seal} authenticates the others. Thread-safe.
+ *
+ * <p>An older node writes a row without changing {@code caller_context}. So that column is not bound to the row's version, and starts with
+ * a hash of the arguments that it belongs to. With other arguments, the schedule has no context.
  */
 public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
+
+    /** The content of an encrypted seal whose row has a context, so that the context cannot be removed. An older node writes none. */
+    private static final String HAS_CONTEXT = "context";
 
     private record PlainColumn(String name, int sqlType, Function<Schedule, @Nullable Object> value) {}
 
@@ -66,7 +74,7 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
     /** The columns that each write sets from the parameters of the same names. */
     public static final List<String> WRITTEN = Stream.concat(
                     PLAIN.stream().map(PlainColumn::name),
-                    Stream.of("recent_runs", "arguments", "task_key", "encryption_key", "seal"))
+                    Stream.of("recent_runs", "arguments", Column.CONTEXT, "task_key", "encryption_key", "seal"))
             .toList();
 
     public static final String SUMMARY = PLAIN.stream()
@@ -113,9 +121,41 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
         seal.accept("recent_runs", json(schedule.history().recent()));
         seal.accept("arguments", schedule.template().arguments());
         seal.accept("task_key", schedule.template().taskKey());
-        values.put("seal", encryption.seal(location + plainValues(schedule), "seal", ""));
+        String context = sealContext(schedule);
+        values.put(Column.CONTEXT, SqlSession.nullable(context, Types.VARCHAR));
+        String content = context != null && encryption.keyForWriting() != null ? HAS_CONTEXT : "";
+        values.put("seal", encryption.seal(location + plainValues(schedule), "seal", content));
         values.put("encryption_key", SqlSession.nullable(encryption.keyForWriting(), Types.VARCHAR));
         return values;
+    }
+
+    private @Nullable String sealContext(Schedule schedule) {
+        RunTemplate template = schedule.template();
+        return template.context().isEmpty()
+                ? null
+                : encryption.seal(
+                        contextLocation(schedule.identity()),
+                        Column.CONTEXT,
+                        hashOf(template.arguments()) + template.context());
+    }
+
+    private String readContext(ResultSet row, String arguments, boolean isRequired) throws SQLException {
+        String text = encryption.open(contextLocation(readIdentity(row)), Column.CONTEXT, row);
+        if (text != null && text.startsWith(hashOf(arguments))) {
+            return text.substring(text.indexOf(':') + 1);
+        } else if (isRequired) {
+            throw new IllegalArgumentException("its column caller_context was changed without the encryption key");
+        }
+        return "";
+    }
+
+    /** Returns the start of a stored context. The key is no secret, because the hash is encrypted if the arguments are. */
+    private static String hashOf(String arguments) {
+        return HexFormat.of().formatHex(Sealer.hmac(new byte[1], arguments), 0, 16) + ":";
+    }
+
+    private static String contextLocation(Schedule.Identity identity) {
+        return TaskJson.toJson(List.of("schedule", identity.task(), identity.id()));
     }
 
     private static String location(Schedule.Identity identity, long version) {
@@ -157,6 +197,8 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
         Timing[] declared = readJson(row.getString("declared_timings"), Timing[].class);
         String location = location(readIdentity(row), row.getLong("version"));
         String runId = row.getString("run_id");
+        String seal = Objects.requireNonNull(encryption.open(location + plainValues(row), "seal", row));
+        String arguments = whole ? Objects.requireNonNull(encryption.open(location, "arguments", row)) : "";
         Schedule schedule = new Schedule(
                 readIdentity(row),
                 row.getLong("version"),
@@ -171,7 +213,8 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
                 declared == null ? null : List.of(declared),
                 Misfire.valueOf(row.getString("misfire")),
                 new RunTemplate(
-                        whole ? Objects.requireNonNull(encryption.open(location, "arguments", row)) : "",
+                        arguments,
+                        whole ? readContext(row, arguments, seal.equals(HAS_CONTEXT)) : "",
                         whole ? encryption.open(location, "task_key", row) : null,
                         row.getInt("max_attempts"),
                         row.getInt("priority"),
@@ -190,7 +233,6 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
                         row.getString("failed_run_id"),
                         readTime(row, "busy_until"),
                         Objects.requireNonNull(readTime(row, "last_run_for"))));
-        Objects.requireNonNull(encryption.open(location + plainValues(row), "seal", row));
         if (schedule.version() > TaskRows.MAX_COUNTER || !Objects.equals(schedule.dueAt(), readTime(row, "due_at"))) {
             throw new IllegalArgumentException(
                     "its version is out of range, or due_at does not match its other columns");

@@ -300,7 +300,9 @@ public final class TaskStoreConnections implements AutoCloseable {
     private void prepareTables(DedicatedConnection connection, StatementTimeouts timeouts) throws SQLException {
         Schema schema = settings.schema();
         SqlTemplates configured = templatesFor(connection.jdbc(), settings.prefix());
-        List<String> probes = new ArrayList<>(List.of(configured.sql("SELECT {columns} FROM {tasks}")));
+        List<String> probes = new ArrayList<>(List.of(
+                configured.sql("SELECT {columns} FROM {tasks}"),
+                configured.sql("SELECT caller_context FROM {schedules}")));
         schema.tables(connection.dialect()).forEach(table -> probes.add("SELECT 1 FROM " + table));
         schema.ensure(connection, probes, location.get() == null);
         TableLocation found = location.get();

@@ -71,6 +71,7 @@ final class TaskTables {
                 Map.entry("columns", "cluster, " + Column.join(Column.IN_HISTORY, Column::name)),
                 Map.entry("summaryColumns", "cluster, " + Column.join(Column.IN_HISTORY, Column::summary)),
                 Map.entry("decryptable", encrypted.condition()),
+                Map.entry("decryptableContext", encrypted.condition(Column.CONTEXT)),
                 Map.entry("running", placeholders.get("byState") + " AND state = 'RUNNING'"),
                 // A PENDING task that has run was interrupted, and continues despite its time to live.
                 Map.entry(

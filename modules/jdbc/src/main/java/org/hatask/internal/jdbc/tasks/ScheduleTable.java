@@ -18,6 +18,8 @@ import org.hatask.internal.durable.schedule.ScheduleQuery;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.Column;
+import org.hatask.internal.jdbc.rows.EncryptedColumns;
 import org.hatask.internal.jdbc.rows.ScheduleColumns;
 import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.SubqueryBatch;
@@ -43,8 +45,11 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     /** Also compares the creation time, because a row that is deleted and inserted again repeats its versions. */
     private static final String UNCHANGED = EACH_IDENTITY + " AND version = :version# AND created_at = :created_at#";
 
+    /** An older node encrypts a row again without its context, so the two can have different keys. */
+    private static final String DECRYPTABLE = "{decryptable} AND {decryptableContext}";
+
     /** The form of the first condition keeps the planner from using the index of quarantined rows. */
-    private static final Sql READABLE = new Sql(d -> d.filter("quarantined IS NOT TRUE AND {decryptable}"));
+    private static final Sql READABLE = new Sql(d -> d.filter("quarantined IS NOT TRUE AND " + DECRYPTABLE));
 
     private static final String INSERT =
             """
@@ -65,8 +70,8 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     /** Limits the memory for the arguments of a page to a few megabytes. */
     private static final String FITS_IN_PAGE = "OCTET_LENGTH(arguments) <= 40000";
 
-    private static final Sql SELECT = new Sql(d ->
-            "SELECT arguments, task_key, " + ScheduleColumns.SUMMARY + " FROM {schedules} WHERE " + READABLE.in(d));
+    private static final Sql SELECT = new Sql(d -> "SELECT arguments, caller_context, task_key, "
+            + ScheduleColumns.SUMMARY + " FROM {schedules} WHERE " + READABLE.in(d));
     private static final Sql FIND = new Sql(d -> SELECT.in(d) + " AND " + IDENTITY);
     private static final Sql DECLARED = new Sql(d -> SELECT.in(d) + " AND cluster = {cluster} AND id = ''");
 
@@ -302,7 +307,8 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
      * are locked, they count as one, so that the caller neither repeats the batch at once nor reports the end of the transition.
      */
     int reencrypt(String keyId, int atMost) {
-        String sql = summaries(connections.dialect(), "") + " AND COALESCE(encryption_key, '') <> :key LIMIT :atMost";
+        String sql = summaries(connections.dialect(), "") + " AND (COALESCE(encryption_key, '') <> :key OR NOT ("
+                + EncryptedColumns.hasKey(Column.CONTEXT, keyId) + ")) LIMIT :atMost";
         List<Schedule> outdated = select(sql, Map.of("key", keyId, "atMost", atMost), false);
         long written = outdated.stream()
                 .flatMap(summary -> find(summary.identity()).stream())
@@ -313,7 +319,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
 
     /** @param all false to leave out the schedules that have ended, are paused or have a run, so that an index can skip them */
     long countWithoutEncryptionKey(boolean all) {
-        return count("NOT ({decryptable})" + (all ? "" : " AND due_at >= :earliest AND due_at < :never"));
+        return count("NOT (" + DECRYPTABLE + ")" + (all ? "" : " AND due_at >= :earliest AND due_at < :never"));
     }
 
     long countQuarantined() {

@@ -146,7 +146,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         transaction.executeWithoutResult(status -> {
             for (int i = 0; i < 90; i++) {
                 Schedule model = ScheduleTableConformanceTest.schedule("s" + i, due);
-                RunTemplate withOwnKey = new RunTemplate("[]", "key" + i, 1, 0, null);
+                RunTemplate withOwnKey = new RunTemplate("[]", "", "key" + i, 1, 0, null);
                 newest.schedules()
                         .insert(Schedule.create(model.identity(), due, model.timetable(), model.misfire(), withOwnKey));
             }

@@ -54,6 +54,7 @@ public abstract class ScheduleTableConformanceTest {
     private static final byte[] OLD = "the key that was until last week".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] KEY = "the key that is since last week.".getBytes(StandardCharsets.US_ASCII);
     private static final String SECRET = "IBAN-DE02";
+    private static final String CONTEXT = "{\"tenant\":\"" + SECRET + "\"}";
     private static final Instant NOW = Instant.parse("2026-03-29T02:30:00.120Z");
 
     private final List<JdbcTaskStore> opened = new ArrayList<>();
@@ -100,7 +101,7 @@ public abstract class ScheduleTableConformanceTest {
                 dueAt,
                 daily,
                 Misfire.SKIP,
-                new RunTemplate("[\"ü€" + SECRET + "\"]", SECRET + "\0", 3, -7, "alert"));
+                new RunTemplate("[\"ü€" + SECRET + "\"]", CONTEXT, SECRET + "\0", 3, -7, "alert"));
     }
 
     static TestScheduler scheduler(JdbcTaskStore store) {
@@ -298,7 +299,7 @@ public abstract class ScheduleTableConformanceTest {
         Instant due = store.now().minusSeconds(1);
         Stream.of("a", "locked", "corrupt", "rejected", "z").forEach(id -> schedules.insert(schedule(id, due)));
         Schedule large = schedule("large", due);
-        RunTemplate template = new RunTemplate("[" + "1".repeat(50_000) + "]", null, 1, 0, null);
+        RunTemplate template = new RunTemplate("[" + "1".repeat(50_000) + "]", "", null, 1, 0, null);
         schedules.insert(Schedule.create(large.identity(), due, large.timetable(), large.misfire(), template));
         jdbc().update("UPDATE ha_schedule SET arguments = 'forged' WHERE id = 'corrupt'");
         store.submit(List.of(template.toTask("duplicate", new Schedule.Identity("mail", "rejected"), due, due, "n1")));
@@ -433,5 +434,78 @@ public abstract class ScheduleTableConformanceTest {
         store(KEY, OLD).checkEncryptionKeys();
 
         assertThat(schedules.find(stored.identity())).map(Schedule::template).contains(stored.template());
+    }
+
+    /** Writes the only row as a node of format 1 does, which keeps the column of the context. */
+    private void writeAsOlderNode(JdbcTaskStore store, Schedule row, String arguments) {
+        String context = jdbc().queryForObject("SELECT caller_context FROM ha_schedule", String.class);
+        Schedule changed = new Schedule(
+                row.identity(),
+                row.version(),
+                row.createdAt(),
+                null,
+                false,
+                row.timetable(),
+                null,
+                row.misfire(),
+                new RunTemplate(arguments, "", null, 1, 0, null),
+                row.declarations(),
+                null,
+                row.history());
+        assertThat(store.schedules().update(changed)).isTrue();
+        jdbc().update("UPDATE ha_schedule SET caller_context = ?", context);
+    }
+
+    private static Optional<String> contextOf(JdbcTaskStore store, Schedule row) {
+        return store.schedules()
+                .find(row.identity())
+                .map(found -> found.template().context());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theContextOutlastsTheWritesOfAnOlderNodeUntilThatNodeChangesTheArguments(boolean encrypted) {
+        JdbcTaskStore store = encrypted ? store(KEY) : store();
+        Schedule stored = insert(store.schedules(), schedule("a", NOW));
+
+        writeAsOlderNode(store, stored, stored.template().arguments());
+        assertThat(contextOf(store, stored)).contains(CONTEXT);
+
+        writeAsOlderNode(store, store.schedules().find(stored.identity()).orElseThrow(), "[2]");
+        assertThat(contextOf(store, stored)).contains("");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aContextThatAnOlderNodeHasNotEncryptedAgainWaitsForItsKey(boolean wasEncrypted) {
+        Schedule stored = insert((wasEncrypted ? store(OLD) : store()).schedules(), schedule("a", NOW));
+        JdbcTaskStore withNewKey = store(KEY);
+        writeAsOlderNode(withNewKey, stored, stored.template().arguments());
+
+        withNewKey.checkEncryptionKeys();
+        assertThat(withNewKey.schedules().poll(NOW, "", 10)).isEmpty();
+        assertThat(contextOf(withNewKey, stored)).isEmpty();
+        assertThat(withNewKey.withoutEncryptionKey()).isOne();
+
+        try (JdbcTaskStore inTransition =
+                open(jdbc().getDataSource(), new Encryption(Encryption.Mode.ACCEPT_UNENCRYPTED, List.of(KEY, OLD)))) {
+            inTransition.checkEncryptionKeys();
+        }
+        assertThat(contextOf(withNewKey, stored)).contains(CONTEXT);
+    }
+
+    @Test
+    void withEncryptionAContextCannotBeRemovedOrCopiedFromAnotherSchedule() {
+        JdbcTaskStore store = store(KEY);
+        Schedule removed = insert(store.schedules(), schedule("a", NOW));
+        String context = jdbc().queryForObject("SELECT caller_context FROM ha_schedule", String.class);
+        Schedule copied = insert(store.schedules(), schedule("b", NOW));
+
+        jdbc().update("UPDATE ha_schedule SET caller_context = NULL WHERE id = 'a'");
+        jdbc().update("UPDATE ha_schedule SET caller_context = ? WHERE id = 'b'", context);
+
+        assertThat(contextOf(store, removed)).isEmpty();
+        assertThat(contextOf(store, copied)).isEmpty();
+        assertThat(store.counts().unreadable()).isEqualTo(2);
     }
 }

@@ -72,7 +72,7 @@ public abstract class ScheduleTransactionConformanceTest {
     }
 
     private void put(String id, int plan) {
-        schedules.put(new CheckedCall(MAIL, "[" + plan + "]", null), id, Timing.fixedRate(Duration.ofDays(1)));
+        schedules.put(new CheckedCall(MAIL, "[" + plan + "]", null), "", id, Timing.fixedRate(Duration.ofDays(1)));
     }
 
     private void commit(Runnable work) {

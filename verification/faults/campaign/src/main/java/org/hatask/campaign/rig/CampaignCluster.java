@@ -145,6 +145,7 @@ public final class CampaignCluster implements AutoCloseable {
         network.startMonitoringTargets();
         process("db").start();
         await("the database", this::createTables);
+        Processes.applyScripts(databasePort);
         new LedgerTable(taskStoreUrl).create();
         servers.values().forEach(StoreServer::start);
         nodes().forEach(name -> process(name).start());

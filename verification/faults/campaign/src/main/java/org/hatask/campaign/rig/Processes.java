@@ -6,9 +6,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.hatask.campaign.app.CampaignNode;
+import org.hatask.support.jdbc.Scripts;
 import org.hatask.support.process.JavaProcess;
 import org.hatask.support.process.UnpackedJar;
 import org.hatask.support.zookeeper.ZooKeeperProcess;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.FileSystemUtils;
 
 /** The settings that the campaign's child JVMs share. */
@@ -51,6 +53,11 @@ public final class Processes {
                 .arguments("-tcp", "-tcpPort", Integer.toString(port), "-ifNotExists")
                 .arguments("-baseDir", directory.resolve("h2").toString())
                 .build();
+    }
+
+    /** Creates HA Task's tables in the H2 server before the nodes start, because H2 can lose a table that two processes change. */
+    static void applyScripts(int port) {
+        Scripts.run("h2", new DriverManagerDataSource(databaseUrl(port)));
     }
 
     static String databaseUrl(int port) {

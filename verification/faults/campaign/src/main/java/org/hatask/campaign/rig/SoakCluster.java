@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -88,6 +90,8 @@ public final class SoakCluster implements AutoCloseable {
     public void start() {
         children.get("db").start();
         children.get("z1").start();
+        await("the database", this::acceptsConnections);
+        Processes.applyScripts(databasePort);
         steady.forEach(name -> children.get(name).start());
         await("the steady nodes", () -> steady.stream().allMatch(this::responds));
         children.get(RESTARTING).start();
@@ -99,6 +103,15 @@ public final class SoakCluster implements AutoCloseable {
         if (!Polling.until(START_TIMEOUT, works)) {
             throw new IllegalStateException(description + ": timed out after waiting " + START_TIMEOUT.toSeconds()
                     + "s; see the logs in " + directory);
+        }
+    }
+
+    private boolean acceptsConnections() {
+        try {
+            DriverManager.getConnection(Processes.databaseUrl(databasePort)).close();
+            return true;
+        } catch (SQLException e) {
+            return false;
         }
     }
 

@@ -2,7 +2,9 @@ package org.hatask.sample.cluster;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
+import org.hatask.support.jdbc.Scripts;
 import org.hatask.support.process.JavaProcess;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The H2 database server. A separate process lets the database survive the death of any node. */
 final class H2Process {
@@ -37,6 +39,8 @@ final class H2Process {
         } catch (IllegalStateException e) {
             throw new ClusterException(e.getMessage());
         }
+        // The nodes start at once, and H2 can lose a table that two processes change.
+        Scripts.run("h2", new DriverManagerDataSource(database.url(), database.user(), database.password()));
     }
 
     private boolean acceptsConnections() {

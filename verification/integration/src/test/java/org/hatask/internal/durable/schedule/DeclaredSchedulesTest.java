@@ -237,6 +237,18 @@ class DeclaredSchedulesTest {
     }
 
     @Test
+    void aDeclarationHasTheSameTextAsInFormat1() {
+        start("1", "urgent");
+
+        assertThat(store.schedules().declared().get(0).declarations().all())
+                .extracting(Declarations.Declaration::settings)
+                .singleElement()
+                .asString()
+                .endsWith(
+                        " RUN_ALL RunTemplate[arguments=[], taskKey=null, maxAttempts=1, priority=7, onFailure=null]");
+    }
+
+    @Test
     void theScheduleHasThePriorityOfTheNewestVersion() {
         start((String) null, "two");
         TestScheduler canary = start((String) null, "urgent");

@@ -226,7 +226,7 @@ class ScheduleModelTest {
         }
 
         private void store(Plan plan) {
-            node.schedules.put(new CheckedCall(TASK, plan.arguments(), null), "anna", plan.timing());
+            node.schedules.put(new CheckedCall(TASK, plan.arguments(), null), "", "anna", plan.timing());
         }
 
         private void remove() {

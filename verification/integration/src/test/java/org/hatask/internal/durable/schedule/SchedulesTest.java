@@ -132,6 +132,9 @@ class SchedulesTest {
 
     private static final Duration LEASE = Duration.ofSeconds(15);
 
+    private static final String ASH = "{\"tenant\":\"ash\"}";
+    private static final String BIRCH = "{\"tenant\":\"birch\"}";
+
     private static final TaskFailure FAILURE = new TaskFailure(TaskFailure.Kind.THREW, "no books", null);
 
     @AutoClose
@@ -157,7 +160,13 @@ class SchedulesTest {
     }
 
     private static HaSchedule put(Schedules node, TaskDefinition task, String id, Timing timing, String arguments) {
-        return node.put(new CheckedCall(task, arguments, null), id, timing);
+        return node.put(new CheckedCall(task, arguments, null), "", id, timing);
+    }
+
+    /** Stores a schedule whose first time is 12:00, and that has a run every five minutes. */
+    private static void putWithContext(Schedules node, String context) {
+        Timing often = Timing.fixedRate(Duration.ofMinutes(5)).startingAt(at("01T12:00"));
+        node.put(new CheckedCall(Tasks.of(Mails.class, "dunning"), "[1]", null), context, "anna", often);
     }
 
     /** Returns the only schedule of the task, after the scheduler has handled a finished run. */
@@ -906,6 +915,78 @@ class SchedulesTest {
 
         assertThat(current("a").arguments()).isEqualTo("[2]");
         assertThat(current("a").scheduledTime()).contains(at("01T12:05"));
+    }
+
+    @Test
+    void plannedMissedAndExtraRunsGetTheContextOfThePut() {
+        Schedules node = node();
+        putWithContext(node, ASH);
+        database.now = at("01T12:06");
+
+        for (String time : List.of("01T12:00", "01T12:05")) {
+            assertNextRun(at(time), "[1]");
+            assertThat(claimed.context()).isEqualTo(ASH);
+        }
+        node.run("dunning", "anna", null);
+
+        assertThat(current("dunning").context()).isEqualTo(ASH);
+    }
+
+    @Test
+    void changedValuesAloneStartNoRun() {
+        Schedules node = node();
+        putWithContext(node, ASH);
+        run("dunning", Duration.ZERO);
+
+        putWithContext(node, BIRCH);
+        scheduler().poll(List.of());
+
+        assertThat(only("dunning").dueAt()).isEqualTo(at("01T12:05"));
+        assertThat(only("dunning").template().context()).isEqualTo(BIRCH);
+    }
+
+    @Test
+    void aWaitingRunGetsChangedValuesAndIsKeptOtherwise() {
+        Schedules node = node();
+        putWithContext(node, ASH);
+        TaskRecord waiting = current("dunning");
+
+        putWithContext(node, "\nline: of another version");
+        assertThat(current("dunning")).isEqualTo(waiting);
+        assertThat(only("dunning").template().context()).isEqualTo(ASH + "\nline: of another version");
+
+        putWithContext(node, BIRCH);
+        assertNextRun(at("01T12:00"), "[1]");
+        assertThat(claimed.context()).isEqualTo(BIRCH);
+    }
+
+    @Test
+    void aRunThatAnOlderNodeHasStoredDoesNotStartWithoutTheValues() {
+        putWithContext(node(), ASH);
+        String id = current("dunning").id();
+        database.jdbc.update("UPDATE ha_task SET caller_context = NULL");
+
+        UnaryOperator<TaskRecord> instead = begin(database.task(id), NodeLoss.RERUN);
+        assertThat(instead).isNotNull();
+        change(instead);
+        scheduler().poll(List.of(new Schedule.Identity("dunning", "anna")));
+
+        assertNextRun(at("01T12:00"), "[1]");
+        assertThat(claimed.context()).isEqualTo(ASH);
+    }
+
+    @Test
+    void aRemovalDeletesTheValues() {
+        Schedules node = node();
+        putWithContext(node, ASH);
+        run("dunning", Duration.ZERO);
+
+        node.remove("dunning", "anna");
+        assertThat(database.jdbc.queryForList("SELECT caller_context FROM ha_schedule", String.class))
+                .containsOnlyNulls();
+        putWithContext(node, "");
+
+        assertThat(only("dunning").template().context()).isEmpty();
     }
 
     /** Stores a renewal with the arguments {@code [10]} that waits since 02:00, and moves the clock to 03:00. */

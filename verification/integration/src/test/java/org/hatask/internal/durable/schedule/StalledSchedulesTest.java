@@ -88,7 +88,7 @@ class StalledSchedulesTest {
 
     private void submitRun(String task, Timing timing, String key) {
         Schedule.Identity identity = Schedule.Identity.declared(task);
-        RunTemplate template = new RunTemplate("[]", key, 1, 0, null);
+        RunTemplate template = new RunTemplate("[]", "", key, 1, 0, null);
         Timetable times = new Timetable(List.of(timing), ZoneOffset.UTC, now, null);
         ScheduleStore schedules = store.schedules();
         schedules.insert(Schedule.create(identity, now, times, Misfire.RUN_ALL, template));
