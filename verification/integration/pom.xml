@@ -65,6 +65,13 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- The fixtures of format 1 have the fields of this version's messages. -->
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+      <version>4.32.1</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
       <scope>test</scope>
