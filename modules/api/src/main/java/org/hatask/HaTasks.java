@@ -41,8 +41,10 @@ public interface HaTasks {
 
     /**
      * Prepares a submission. Nothing is stored until {@link TaskSubmission#submit()} or {@link #submitAll} is called. Method security
-     * and method validation check the call here, and throw the same exceptions as for a call of the method. The task runs as the user
-     * who submits it.
+     * and method validation check the call here, and throw the same exceptions as for a call of the method.
+     *
+     * <p>The task gets the user and the registered thread-local values of the current thread. The submitting thread adds only those that
+     * are missing, and its trace. If that thread has another user or value, {@link TaskSubmission#submit()} refuses the task.
      *
      * <p>The lambda runs once, on the current thread. The bean's proxy records the call of the task instead of executing the method, and
      * ignores {@link HaTask#offRole()}. A call on {@code this} does not reach the proxy, and runs as an ordinary method.
@@ -66,9 +68,13 @@ public interface HaTasks {
     /**
      * Submits several tasks in one operation, which is much faster than separate submissions. Either all tasks are stored or none.
      *
+     * <p>Each task keeps the user and the values with which it was prepared, so one thread can prepare tasks for several tenants.
+     *
      * @param submissions results of {@link #prepare}, for any tasks; may be empty. If several have the same task name and idempotency
      *     key, only the first is stored
      * @return the stored task for each submission, in the same order
+     * @throws HaTaskRejectedException if an {@linkplain TaskSubmission#idempotencyKey idempotency key} belongs to another user, also within
+     *     the collection; or if another thread has prepared a task, with a user or a value that differs from that of the current thread
      * @throws TaskStoreException see {@link TaskSubmission#submit}
      */
     List<DurableTask> submitAll(Collection<TaskSubmission> submissions);

@@ -11,7 +11,10 @@ public interface TaskSubmission {
 
     /**
      * Sets a key that prevents duplicate submissions. A later submission with the same task name and key stores nothing and returns
-     * the existing task, even if its arguments or options differ. All users share the keys, so include the tenant or the user.
+     * the existing task, even if its arguments or options differ.
+     *
+     * <p>All users and tenants have the same keys, so include the tenant or the user. If the existing task belongs to another user, and
+     * returns a value or has other arguments, the submission is refused. This check compares only the names of logged-in users.
      *
      * <p>The key is in use for as long as the task is stored, even if the task has failed or was cancelled. A finished task is kept
      * for its {@linkplain HaTask#retention retention}. To repeat the work, use another key or let an operator retry the task.
@@ -22,6 +25,15 @@ public interface TaskSubmission {
      * @return this submission
      */
     TaskSubmission idempotencyKey(String key);
+
+    /**
+     * Sets a key like {@link #idempotencyKey}, and accepts the existing task even if it belongs to another user. That task keeps its own
+     * user and arguments, so use this only if every user may see its result. Of both methods, the last call applies.
+     *
+     * @param key 1 to 200 characters
+     * @return this submission
+     */
+    TaskSubmission sharedIdempotencyKey(String key);
 
     /**
      * Delays the first attempt.
@@ -62,8 +74,9 @@ public interface TaskSubmission {
      * Together with {@link #startAfter}, this debounces a series of updates.
      *
      * <ul>
-     *   <li>A task that waits for its first attempt or for a retry keeps its id. The task gets the arguments and options of this
-     *       submission, and a new set of attempts. Its checkpoint is discarded. All its futures receive the result of the new arguments.
+     *   <li>A task that waits for its first attempt or for a retry keeps its id. The task gets the arguments, the options, the user and
+     *       the context values of this submission, and a new set of attempts. Its checkpoint is discarded. All its futures receive the
+     *       result of the new arguments, also the futures of another user.
      *       If the task is due and this submission has no delay, the task keeps its place in the queue.
      *   <li>If the task is running, one successor is stored, which starts after the running attempt. Later submissions replace that
      *       successor. The earlier task gets no further attempt, and is cancelled instead.
@@ -90,6 +103,8 @@ public interface TaskSubmission {
      * @return the stored task, or the existing task with the same idempotency key
      * @throws IllegalArgumentException if the time to live is not longer than the delay, {@link #replaceWaiting} has no idempotency key,
      *     or the task store does not support an option
+     * @throws HaTaskRejectedException if the {@linkplain #idempotencyKey idempotency key} belongs to another user, or if the user or
+     *     a registered thread-local value differs from the one at {@link HaTasks#prepare}. The MDC and an anonymous user may differ
      * @throws TaskStoreException if the store is unavailable or full, the arguments are too large, or the transaction is routed to a
      *     database that no node polls. The task is then not stored, except that the outcome of a
      *     {@link StoreUnavailableException} may be unknown

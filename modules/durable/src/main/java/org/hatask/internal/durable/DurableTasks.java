@@ -78,7 +78,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public List<DurableTask> submitAll(Collection<TaskSubmission> submissions) {
         requireArgument(submissions, "collection of submissions");
         List<Submission> all = submissions.stream()
-                .map(each -> PreparedSubmission.of(each).toSubmission())
+                .map(each -> PreparedSubmission.of(each).toSubmissionOfMany())
                 .toList();
         return all.isEmpty()
                 ? List.of()

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.hatask.DurableTask;
+import org.hatask.HaTasks;
 import org.hatask.TaskSubmission;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.submit.CheckedCall;
@@ -13,14 +14,17 @@ import org.hatask.internal.durable.submit.Submission;
 import org.hatask.internal.durable.submit.SubmitOptions;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the application's options for one call. A submission does not change the instance. Not thread-safe. */
+/** Collects the application's options for one call, and keeps the context in which the call was prepared. A submission does not change the instance. Not thread-safe. */
 final class PreparedSubmission implements TaskSubmission {
 
     private static final int MAX_IDEMPOTENCY_KEY_LENGTH = 200;
 
     private final Submitter submitter;
     private final CheckedCall call;
+    private final String context;
+    private final Thread preparedOn = Thread.currentThread();
     private @Nullable String idempotencyKey;
+    private boolean sharesKey;
     private boolean replacesWaiting;
     private Duration delay = Duration.ZERO;
     private @Nullable Instant startTime;
@@ -30,6 +34,7 @@ final class PreparedSubmission implements TaskSubmission {
     PreparedSubmission(Submitter submitter, CheckedCall call) {
         this.submitter = submitter;
         this.call = call;
+        this.context = submitter.captureValues(call);
         this.priority = call.task().flow().priority();
     }
 
@@ -50,6 +55,14 @@ final class PreparedSubmission implements TaskSubmission {
                     + " characters, not " + newIdempotencyKey.length() + ".");
         }
         idempotencyKey = newIdempotencyKey;
+        sharesKey = false;
+        return this;
+    }
+
+    @Override
+    public TaskSubmission sharedIdempotencyKey(String newIdempotencyKey) {
+        idempotencyKey(newIdempotencyKey);
+        sharesKey = true;
         return this;
     }
 
@@ -90,11 +103,20 @@ final class PreparedSubmission implements TaskSubmission {
 
     @Override
     public DurableTask submit() {
-        return submitter.submitOrStage(List.of(toSubmission())).get(0).view();
+        return submitter.submitOrStage(List.of(toSubmission(true))).get(0).view();
     }
 
-    Submission toSubmission() {
-        return submitter.fromCurrentThread(
-                call, new SubmitOptions(idempotencyKey, replacesWaiting, delay, startTime, timeToLive, priority));
+    /**
+     * Returns the submission for {@link HaTasks#submitAll}. After a loop over tenants, the thread still has one of them, so a conflict is
+     * expected. But another thread may have prepared the call with a default or an inherited value that the application never meant.
+     */
+    Submission toSubmissionOfMany() {
+        return toSubmission(!preparedOn.equals(Thread.currentThread()));
+    }
+
+    private Submission toSubmission(boolean refusesConflict) {
+        SubmitOptions options =
+                new SubmitOptions(idempotencyKey, sharesKey, replacesWaiting, delay, startTime, timeToLive, priority);
+        return submitter.fromCurrentThread(call, options, context, refusesConflict);
     }
 }

@@ -2,23 +2,29 @@ package org.hatask.internal.durable;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.hatask.HaTaskRejectedException;
+import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.batch.BatchStaging;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.submit.CheckedCall;
+import org.hatask.internal.durable.submit.KeyOwnerCheck;
 import org.hatask.internal.durable.submit.OnFailure;
 import org.hatask.internal.durable.submit.Submission;
 import org.hatask.internal.durable.submit.SubmitOptions;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.durable.worker.AttemptJournal;
+import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.node.Engine;
 
 /** Stores submissions: at once, with the application's transaction, or as the children of a batch. Stateless. */
@@ -27,15 +33,58 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
     /** The largest number of tasks that an error message lists. */
     private static final int MAX_LISTED_TASKS = 20;
 
+    /** Returns the user and the registered values of the current thread, for a call that is submitted later. */
+    String captureValues(CheckedCall call) {
+        return logIfSwallowed(call, () -> contexts().captureForStore(call.task().name()));
+    }
+
     /** Adds the context of the current thread to a call. */
     Submission fromCurrentThread(CheckedCall call, SubmitOptions options) {
-        String task = call.task().name();
+        return fromCurrentThread(call, options, "", false);
+    }
+
+    /**
+     * Completes the context of a prepared call with the missing values and the trace of the current thread.
+     *
+     * @param prepared the result of {@link #captureValues}
+     * @param refusesConflict false to prefer the prepared user and values to different ones of this thread
+     */
+    Submission fromCurrentThread(CheckedCall call, SubmitOptions options, String prepared, boolean refusesConflict) {
+        return logIfSwallowed(
+                call,
+                () -> new Submission(call, options, completeContext(call.task().name(), prepared, refusesConflict)));
+    }
+
+    private String completeContext(String task, String prepared, boolean refusesConflict) {
+        String text = engine.executor().captureForStore(task);
+        if (prepared.isEmpty()) {
+            return text;
+        }
+        String own = StoredContext.parse(text).values();
+        if (refusesConflict) {
+            contexts().findConflict(prepared, own).ifPresent(subject -> {
+                throw new HaTaskRejectedException(
+                        "Task '" + task + "' is not submitted, because " + subject
+                                + " was different when the task was prepared."
+                                + " Call prepare(…) with the user and the values that the task needs, and submit with the same ones or with none.",
+                        task,
+                        null);
+            });
+        }
+        return contexts().merge(task, prepared, own) + text.substring(own.length());
+    }
+
+    private static <T> T logIfSwallowed(CheckedCall call, Supplier<T> step) {
         try {
-            return new Submission(call, options, engine.executor().captureForStore(task));
+            return step.get();
         } catch (RuntimeException e) {
-            Transaction.logIfSwallowed("the submission of task " + task, e);
+            Transaction.logIfSwallowed("the submission of task " + call.task().name(), e);
             throw e;
         }
+    }
+
+    private CallerContext contexts() {
+        return engine.executor().callerContext();
     }
 
     /** Stores the tasks as children if the current thread is in a batch, and otherwise as ordinary tasks. */
@@ -69,19 +118,23 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
                 mode.get().onSubmitted(records);
                 stored.accept(storedRecords);
             };
+            KeyOwnerCheck owners = ownerCheck(submissions, ids);
             if (Transaction.isOpen() && !store.joinsTransaction()) {
                 records.forEach(store::requireStorable);
+                owners.checkAhead(
+                        records,
+                        (task, key) -> store.find(task, key).or(() -> TransactionScope.findRegistered(task, key)));
                 List<TaskRecord> expected = IntStream.range(0, ids.size())
                         .mapToObj(i -> expectedRecord(
                                 records.get(i), submissions.get(i).options().replacesWaiting()))
                         .toList();
                 Transaction.writeAfterCommit(
                         describe(submissions, ids),
-                        () -> onStored.accept(write(store, submissions, records)),
+                        () -> onStored.accept(write(store, submissions, records, owners)),
                         notStored);
                 return expected;
             }
-            List<TaskRecord> storedRecords = write(store, submissions, records);
+            List<TaskRecord> storedRecords = write(store, submissions, records, owners);
             Transaction.afterJoinedWrite(
                     () -> describe(submissions, ids), () -> onStored.accept(storedRecords), notStored);
             return storedRecords;
@@ -89,6 +142,16 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             Transaction.logIfSwallowed(describe(submissions, ids), e);
             throw e;
         }
+    }
+
+    private KeyOwnerCheck ownerCheck(List<Submission> submissions, List<String> ids) {
+        Map<String, Submission> withKey = new HashMap<>();
+        for (int i = 0; i < ids.size(); i++) {
+            if (submissions.get(i).options().idempotencyKey() != null) {
+                withKey.put(ids.get(i), submissions.get(i));
+            }
+        }
+        return new KeyOwnerCheck(engine.codec(), contexts(), withKey);
     }
 
     private static String describe(List<Submission> submissions, List<String> ids) {
@@ -101,17 +164,19 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
     }
 
     /** Stores the records in their order, with one call for each series of submissions that replace nothing. */
-    private static List<TaskRecord> write(TaskStore store, List<Submission> submissions, List<TaskRecord> records) {
+    private static List<TaskRecord> write(
+            TaskStore store, List<Submission> submissions, List<TaskRecord> records, KeyOwnerCheck owners) {
         if (submissions.stream().noneMatch(submission -> submission.options().replacesWaiting())) {
-            return store.submit(records);
+            return store.submit(records, owners);
         }
         records.forEach(store::requireStorable);
+        owners.checkAhead(records, store::find);
         List<TaskRecord> stored = new ArrayList<>();
         for (int i = 0; i <= records.size(); i++) {
             boolean replaces =
                     i < records.size() && submissions.get(i).options().replacesWaiting();
             if ((replaces || i == records.size()) && stored.size() < i) {
-                stored.addAll(store.submit(records.subList(stored.size(), i)));
+                stored.addAll(store.submit(records.subList(stored.size(), i), owners));
             }
             if (replaces) {
                 stored.add(store.replaceWaiting(records.get(i)));

@@ -56,8 +56,15 @@ public interface TaskStore extends AutoCloseable {
      * @param tasks records with new ids
      * @return the stored record of each task, in the same order; for a known idempotency key, the earlier record
      * @throws org.hatask.TaskStoreException if a task is too large, which the message names; no task is stored
+     * @throws org.hatask.HaTaskRejectedException if the check refuses a duplicate. No task is stored, and a transaction of the
+     *     application can still commit
      */
-    List<TaskRecord> submit(List<TaskRecord> tasks);
+    List<TaskRecord> submit(List<TaskRecord> tasks, DuplicateCheck check);
+
+    /** Stores new tasks, and allows every duplicate. */
+    default List<TaskRecord> submit(List<TaskRecord> tasks) {
+        return submit(tasks, DuplicateCheck.NONE);
+    }
 
     /**
      * Returns whether a call of {@link #submit} on the current thread would become part of the application's open

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SubmitOptions(
         @Nullable String idempotencyKey,
+        boolean sharesKey,
         boolean replacesWaiting,
         Duration delay,
         @Nullable Instant startTime,
@@ -23,7 +24,7 @@ public record SubmitOptions(
 
     /** Returns the options of a task that is due at once and never expires. */
     public static SubmitOptions of(@Nullable String idempotencyKey, int priority) {
-        return new SubmitOptions(idempotencyKey, false, Duration.ZERO, null, null, priority);
+        return new SubmitOptions(idempotencyKey, false, false, Duration.ZERO, null, null, priority);
     }
 
     /** Returns the time from now until the task is due. */

@@ -261,6 +261,12 @@ public final class TransactionScope implements TransactionSynchronization {
                 });
     }
 
+    /** Returns the task that {@link #registerUnlessDuplicate} has registered in the open transaction. */
+    public static Optional<TaskRecord> findRegistered(String task, String idempotencyKey) {
+        return Optional.ofNullable(current())
+                .map(scope -> scope.tasksByIdempotencyKey.get(List.of(task, idempotencyKey)));
+    }
+
     /** Returns the value for this key in the open transaction. A savepoint, or a rollback to one, starts with no values. */
     public static <T> T sinceLastSavepoint(Object key, Class<T> type, Supplier<T> newValue) {
         return type.cast(currentOrNew().valuesSinceSavepoint.computeIfAbsent(key, any -> newValue.get()));

@@ -31,6 +31,7 @@ import org.hatask.internal.durable.batch.BatchStore;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.model.DuplicateCheck;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.LimitOverride;
@@ -283,7 +284,7 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     }
 
     @Override
-    public List<TaskRecord> submit(List<TaskRecord> tasks) {
+    public List<TaskRecord> submit(List<TaskRecord> tasks, DuplicateCheck check) {
         if (tasks.isEmpty()) {
             return List.of();
         }
@@ -293,8 +294,9 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
         if (joinable != null) {
             // The snapshot of the application's transaction may be too old to contain the task
             // that owns an idempotency key, so the insertion can also search on another connection.
-            List<TaskRecord> stored =
-                    joinable.write(new TaskInsertion(tasks, connections.encryptedColumns(), this::find)::write);
+            List<TaskRecord> stored = joinable.write(
+                            new TaskInsertion(tasks, connections.encryptedColumns(), check, this::find)::write)
+                    .get();
             CommitOrder.register(joinable, tasks, connections.encryptedColumns());
             return stored;
         }
@@ -303,7 +305,7 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
             return List.of(groupCommit.submit(tasks.get(0)));
         }
         return tasks.stream().anyMatch(task -> task.idempotencyKey() != null)
-                ? withKeyPermit(tasks.get(0), () -> insert(tasks))
+                ? withKeyPermit(tasks.get(0), () -> insert(tasks, check))
                 : insert(tasks);
     }
 
@@ -367,11 +369,15 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     }
 
     private List<TaskRecord> insert(List<TaskRecord> tasks) {
+        return insert(tasks, DuplicateCheck.NONE);
+    }
+
+    private List<TaskRecord> insert(List<TaskRecord> tasks, DuplicateCheck check) {
         // The store's own transactions see every committed task, so no search on another connection is needed.
-        TaskInsertion insertion = new TaskInsertion(tasks, connections.encryptedColumns(), ids -> List.of());
+        TaskInsertion insertion = new TaskInsertion(tasks, connections.encryptedColumns(), check, ids -> List.of());
         return insertion.isOneStatement()
-                ? connections.runAutoCommit(insertion::write)
-                : connections.runInTransaction(insertion::write);
+                ? connections.runAutoCommit(insertion::write).get()
+                : connections.runInTransaction(insertion::write).get();
     }
 
     @Override

@@ -7,10 +7,13 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.flow.Lane;
+import org.hatask.internal.durable.model.DuplicateCheck;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.claim.LaneSignals;
@@ -19,6 +22,7 @@ import org.hatask.internal.jdbc.rows.EncryptedColumns;
 import org.hatask.internal.jdbc.rows.IdempotencyKey;
 import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.statements.TaskDialect;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Inserts new tasks, except those whose {@link IdempotencyKey} is already stored. The first task that was stored with a
@@ -38,10 +42,26 @@ final class TaskInsertion {
             {skipDuplicate cluster, task, idempotency_key}
             """;
 
+    private static final String DELETE_KEY =
+            "DELETE FROM {keys} WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key AND id = :id";
+
     private static final String ONE_KEY = "cluster = {cluster} AND task = :task# AND idempotency_key = :key#";
+
+    /** Holds the outcome. A refusal is thrown only by {@link #get}, because an exception of the write would fail the application's transaction. */
+    record Result(List<TaskRecord> stored, @Nullable HaTaskRejectedException refusal) {
+
+        /** Returns the stored task for each submitted task: the task itself, or the earlier task with its idempotency key. */
+        List<TaskRecord> get() {
+            if (refusal != null) {
+                throw refusal;
+            }
+            return stored;
+        }
+    }
 
     private final List<TaskRecord> tasks;
     private final EncryptedColumns encryptedColumns;
+    private final DuplicateCheck check;
     private final Function<Collection<String>, List<TaskRecord>> findCommitted;
     private final Map<IdempotencyKey, TaskRecord> firstByIdempotencyKey = new TreeMap<>();
 
@@ -53,9 +73,11 @@ final class TaskInsertion {
     TaskInsertion(
             List<TaskRecord> tasks,
             EncryptedColumns encrypted,
+            DuplicateCheck check,
             Function<Collection<String>, List<TaskRecord>> findCommitted) {
         this.tasks = tasks;
         this.encryptedColumns = encrypted;
+        this.check = check;
         this.findCommitted = findCommitted;
         for (TaskRecord task : tasks) {
             IdempotencyKey.of(task)
@@ -69,9 +91,8 @@ final class TaskInsertion {
                 && SqlSession.perStatement(tasks, Column::textLength).size() == 1;
     }
 
-    /** Returns the stored task for each submitted task: the task itself, or the earlier task with its idempotency key. */
     @SuppressWarnings("ReferenceEquality") // Of two equal tasks, only one owns the idempotency key.
-    List<TaskRecord> write(SqlSession session) throws SQLException {
+    Result write(SqlSession session) throws SQLException {
         Map<IdempotencyKey, TaskRecord> owners = firstByIdempotencyKey.isEmpty() ? Map.of() : acquireKeys(session);
         List<TaskRecord> stored = new ArrayList<>();
         List<TaskRecord> newTasks = new ArrayList<>();
@@ -80,10 +101,16 @@ final class TaskInsertion {
             stored.add(owner);
             if (owner == task) {
                 newTasks.add(task);
+                continue;
+            }
+            Optional<String> refusal = check.findRefusal(task, owner.context(), owner::arguments);
+            if (refusal.isPresent()) {
+                releaseKeys(session, owners);
+                return new Result(List.of(), new HaTaskRejectedException(refusal.get(), task.task(), null));
             }
         }
         insert(session, newTasks, encryptedColumns);
-        return stored;
+        return new Result(stored, null);
     }
 
     /** Inserts the rows and the signals of tasks that have no idempotency key, or already own theirs. */
@@ -158,6 +185,17 @@ final class TaskInsertion {
                 throw unreadableOwner(earlierOwnerIds, session);
             }
         }
+    }
+
+    /** Deletes the idempotency keys that this insertion has acquired. */
+    private void releaseKeys(SqlSession session, Map<IdempotencyKey, TaskRecord> owners) throws SQLException {
+        List<Map.Entry<IdempotencyKey, TaskRecord>> acquired = firstByIdempotencyKey.entrySet().stream()
+                .filter(owners.entrySet()::contains)
+                .toList();
+        session.batch(
+                DELETE_KEY,
+                acquired,
+                key -> key.getKey().row(session.dialect(), key.getValue().id()));
     }
 
     /** Returns the error for an idempotency key that can be neither inserted nor read, as in H2. PostgreSQL reports this conflict itself. */

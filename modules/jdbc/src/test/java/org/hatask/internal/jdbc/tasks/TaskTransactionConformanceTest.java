@@ -2,6 +2,7 @@ package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -13,7 +14,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -23,6 +26,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
@@ -171,6 +175,34 @@ abstract class TaskTransactionConformanceTest extends TaskTableConformanceTest {
         });
         assertThat(jdbc.queryForList("SELECT * FROM application")).hasSize(2);
         assertThat(pending(newest)).hasSize(2);
+    }
+
+    @Test
+    void aDuplicateThatLosesARaceIsRefusedAndItsTransactionCommitsWithoutItsTasksAndKeys() {
+        TaskRecord first = task("mail").idempotencyKey("k").build(newest).edit(draft -> draft.context = "alice");
+        List<TaskRecord> later = List.of(
+                task("mail").idempotencyKey("a").build(newest),
+                task("mail").build(newest),
+                task("mail").idempotencyKey("k").build(newest));
+        transaction.setIsolationLevel(Connection.TRANSACTION_READ_COMMITTED);
+        Runnable refused = () -> transaction.executeWithoutResult(status -> {
+            assertThatThrownBy(() -> newest.submit(later, (duplicate, context, arguments) -> Optional.of(context)))
+                    .isInstanceOf(HaTaskRejectedException.class)
+                    .hasMessage("alice");
+            jdbc.update("INSERT INTO application VALUES (1)");
+        });
+
+        transaction
+                .execute(status -> {
+                    submit(first);
+                    return CompletableFuture.runAsync(refused);
+                })
+                .join();
+
+        assertThat(jdbc.queryForList("SELECT * FROM application")).hasSize(1);
+        assertThat(pending(newest)).containsExactly(first);
+        assertThat(jdbc.queryForList("SELECT id FROM ha_task_key", String.class))
+                .containsExactly(first.id());
     }
 
     @ParameterizedTest

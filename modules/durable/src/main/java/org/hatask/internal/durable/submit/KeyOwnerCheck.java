@@ -1,0 +1,116 @@
+package org.hatask.internal.durable.submit;
+
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.hatask.HaTaskRejectedException;
+import org.hatask.TaskArgumentException;
+import org.hatask.internal.attempt.CodecException;
+import org.hatask.internal.attempt.TaskCodec;
+import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.KotlinFunctions;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.model.DuplicateCheck;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.execute.StoredContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses a duplicate that would give one user the result of another, or would drop the user's work for that of another. Duplicates of one
+ * user are never compared, because a redelivery may have other arguments, such as its time of arrival.
+ *
+ * @param submissions the submissions of one request that have an idempotency key, by the id of their record
+ */
+public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String, Submission> submissions)
+        implements DuplicateCheck {
+
+    /**
+     * Refuses a request before its first write. The store checks again, because another transaction may take a key meanwhile.
+     *
+     * @param findOwner finds a task by name and idempotency key
+     * @throws HaTaskRejectedException if the store would refuse one of the records
+     */
+    public void checkAhead(List<TaskRecord> records, BiFunction<String, String, Optional<TaskRecord>> findOwner) {
+        Map<List<String>, TaskRecord> replacements = new HashMap<>();
+        Map<List<String>, TaskRecord> firsts = new HashMap<>();
+        for (TaskRecord record : records) {
+            Submission submission = submissions.get(record.id());
+            String key = record.idempotencyKey();
+            if (submission == null || key == null) {
+                continue;
+            }
+            List<String> identity = List.of(record.task(), key);
+            TaskRecord first = firsts.computeIfAbsent(identity, any -> record);
+            if (submission.options().replacesWaiting()) {
+                replacements.put(identity, record);
+            } else if (!submission.options().sharesKey()
+                    && userOf(record.context()).isPresent()) {
+                TaskRecord owner = Optional.ofNullable(replacements.get(identity))
+                        .or(() -> findOwner.apply(record.task(), key))
+                        .orElse(first);
+                findRefusal(record, owner.context(), owner::arguments).ifPresent(message -> {
+                    throw new HaTaskRejectedException(message, record.task(), null);
+                });
+            }
+        }
+    }
+
+    @Override
+    public Optional<String> findRefusal(TaskRecord duplicate, String ownerContext, Supplier<String> ownerArguments) {
+        Submission submission = submissions.get(duplicate.id());
+        if (submission == null || submission.options().sharesKey() || !usersDiffer(duplicate.context(), ownerContext)) {
+            return Optional.empty();
+        }
+        TaskDefinition task = submission.call().task();
+        boolean returnsValue = returnsValue(task);
+        if (!returnsValue && areEqual(task, duplicate.arguments(), ownerArguments.get())) {
+            return Optional.empty();
+        }
+        // The message may reach the later user, so it tells nothing about the earlier one.
+        return Optional.of("Task '" + task
+                + "' is not submitted, because another user has submitted it with the same idempotency key"
+                + (returnsValue ? ", and this user would get the other's result." : " and other arguments.")
+                + " Put the user into the key. If all users may share one task, use sharedIdempotencyKey(…).");
+    }
+
+    private boolean usersDiffer(String context, String ownerContext) {
+        return userOf(context)
+                .flatMap(user -> userOf(ownerContext).filter(owner -> !owner.equals(user)))
+                .isPresent();
+    }
+
+    private Optional<String> userOf(String context) {
+        return contexts.namedUser(StoredContext.parse(context).values());
+    }
+
+    private static boolean returnsValue(TaskDefinition task) {
+        var type = task.signature().resultType();
+        return type != void.class && type != Void.class && !KotlinFunctions.isUnit(type);
+    }
+
+    /** Equal arguments can have different texts: an older version may have written the owner's, and a set has no fixed order. */
+    private boolean areEqual(TaskDefinition task, String arguments, String ownerArguments) {
+        if (arguments.equals(ownerArguments)) {
+            return true;
+        }
+        try {
+            @Nullable Object[] own = codec.readStoredArguments(task, arguments);
+            @Nullable Object[] owners = codec.readStoredArguments(task, ownerArguments);
+            byte[] ownText = codec.writeArguments(task, own);
+            byte[] ownersText = codec.writeArguments(task, owners);
+            if (Arrays.equals(ownText, ownersText)) {
+                return true;
+            }
+            // An equals() that compares only an id is not enough, so the texts may differ only in their order.
+            Arrays.sort(ownText);
+            Arrays.sort(ownersText);
+            return Arrays.equals(ownText, ownersText) && Arrays.deepEquals(own, owners);
+        } catch (CodecException | TaskArgumentException e) {
+            return false;
+        }
+    }
+}
