@@ -92,7 +92,7 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
         if (manager.runsStoredTasks() && reassignedTasks == null) {
             register(new Meters<>(registry.get(), this));
         }
-        // A scheduled run can also fail without a task store, in which case the manager is not running.
+        // A scheduled run can also fail without a task store, in which case the manager runs no stored tasks.
         if (manager.runsStoredTasks() || manager.hasScheduledTasks()) {
             Meters<TaskReads> meters = new Meters<>(registry.get(), reads);
             meters.gauge(

@@ -82,9 +82,8 @@ public record WorkReport(
     }
 
     public WorkReport {
-        // A stored record may lack a list.
-        overdue = overdue == null ? List.of() : firstTasks(overdue);
-        notStopping = notStopping == null ? List.of() : firstTasks(notStopping);
+        overdue = firstTasks(overdue);
+        notStopping = firstTasks(notStopping);
     }
 
     private static List<String> firstTasks(List<String> tasks) {

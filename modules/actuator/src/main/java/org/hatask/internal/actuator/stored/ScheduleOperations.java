@@ -178,7 +178,8 @@ public record ScheduleOperations(TaskManager manager) {
         }
         String verb = StoreRequests.verb(action);
         String id = scheduleId == null ? "" : scheduleId;
-        // Handled before the check for a running manager, because a scheduled run can also fail without a task store.
+        // Handled before the check that the manager runs stored tasks, because a scheduled run can also fail without a
+        // task store.
         if (verb.equals("dismiss") && id.isEmpty()) {
             int dismissed = manager.commands().dismissSchedules(task);
             return new DurableTaskCommands.ChunkResponse("Dismissed: " + dismissed + ".", dismissed, 0, null, null);

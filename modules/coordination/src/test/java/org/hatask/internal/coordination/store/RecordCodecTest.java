@@ -125,7 +125,7 @@ class RecordCodecTest {
     }
 
     @Test
-    void aRecordWithoutTasksComesFromAnOlderVersionAndLeavesThemUnknown() {
+    void aRecordWithoutTasksLeavesThemUnknown() {
         byte[] json = RecordCodec.write(node());
 
         assertThat(text(json)).doesNotContain("tasks");
