@@ -28,13 +28,17 @@ final class DeclaredTypeScanner {
     private final Set<Class<?>> classes = new HashSet<>();
     private @Nullable ValueCodecException problem;
 
-    private DeclaredTypeScanner(Shapes shapes) {
+    /** Whether to scan the Java fields of protobuf's messages, which are read but never written. */
+    private final boolean scansMessages;
+
+    private DeclaredTypeScanner(Shapes shapes, boolean scansMessages) {
         this.shapes = shapes;
+        this.scansMessages = scansMessages;
     }
 
     /** Returns the first reason why a value of this type could never be serialized. Its path starts with {@code name}. */
     static @Nullable ValueCodecException findProblem(Shapes shapes, String name, Type type) {
-        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
+        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes, false);
         scanner.scan(shapes.position(type), new MemberPath(null, name));
         return scanner.problem;
     }
@@ -48,7 +52,7 @@ final class DeclaredTypeScanner {
 
     /** Returns the {@link #classes}, and also those of the JDK. */
     static Set<Class<?>> allClasses(Shapes shapes, Collection<Type> types) {
-        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
+        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes, true);
         types.forEach(type -> scanner.scan(shapes.position(type), null));
         // A type argument that no field uses has not been visited yet. Repeat until no new position appears.
         int positionsBefore;
@@ -71,6 +75,9 @@ final class DeclaredTypeScanner {
         }
         try {
             Shape shape = position.expectedShape();
+            if (shape instanceof ProtobufShape && !scansMessages) {
+                return;
+            }
             if (shape != null) {
                 for (Map.Entry<String, ValuePosition> child :
                         shape.childPositions().entrySet()) {

@@ -16,6 +16,7 @@ import org.hatask.internal.codec.format.ThrowableAccess;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.hatask.internal.codec.hibernate.HibernateShapes;
+import org.hatask.internal.codec.hooks.HookedShape;
 import org.hatask.internal.codec.jdk.JdkContainers;
 import org.hatask.internal.codec.jdk.JdkType;
 import org.hatask.internal.codec.jdk.JdkTypes;
@@ -128,20 +129,25 @@ final class ShapeSelector implements Shapes {
         }
         if (needsCustomSerialization(type)) {
             throw new ValueCodecException("is a " + type.getName()
-                    + ", which stores its state in transient fields and relies on custom Java serialization");
+                    + ", which stores its state in transient fields and relies on custom Java serialization"
+                    + HookedShape.REMEDY);
         }
         DeclaredType declared = position.declared();
         if (type != declared.raw()) {
             return position.forClass(type).shape(type);
         }
         if (type.isRecord()) {
-            return new RecordShape(declared, this);
+            return HookedShape.around(new RecordShape(declared, this));
         }
         if (Throwable.class.isAssignableFrom(type)) {
             return new ThrowableShape(declared, this);
         }
+        if (ProtobufShape.supports(type)) {
+            return new ProtobufShape(declared, this);
+        }
         ObjectShape fields = new ObjectShape(declared, this);
-        return hibernate == null ? fields : hibernate.withLazyAttributes(position, fields);
+        Shape enhanced = hibernate == null ? fields : hibernate.withLazyAttributes(position, fields);
+        return enhanced == fields ? HookedShape.around(fields) : enhanced;
     }
 
     @Override

@@ -93,6 +93,14 @@ public final class StateReader {
     /** The containers that are still empty, keyed by the reference that is resolved when the container is filled. */
     private final Map<ForwardReference, Object> unfilledContainers = new LinkedHashMap<>();
 
+    private final ReadHooks hooks = new ReadHooks();
+
+    /** Whether the current value is inside an exception, whose fields may stay null. */
+    private boolean inError;
+
+    /** The references outside exceptions to objects that did not exist yet. */
+    private final List<ForwardReference> requiredReferences = new ArrayList<>();
+
     /**
      * Creates a reader for one input.
      *
@@ -126,6 +134,7 @@ public final class StateReader {
         budget.charge(UNITS_PER_ERROR
                 + (long) UNITS_PER_LEVEL * json.getParsingContext().getNestingDepth());
         errors.add(null);
+        inError = true;
         return errors.size() - 1;
     }
 
@@ -215,12 +224,49 @@ public final class StateReader {
             }
             return null;
         }
-        if (token == JsonToken.START_OBJECT) {
-            return readObject(position, false);
+        return token.isStructStart() ? readStructure(position, false) : readImplied(position);
+    }
+
+    /** Reads a JSON object or array, and runs the hooks of the objects that this completes. */
+    private Object readStructure(ValuePosition position, boolean mayBeRenamed) throws IOException {
+        ReadHooks.Start start = hooks.start(structureCount);
+        boolean wasInError = inError;
+        int unfilledBefore = unfilledContainers.size();
+        Object value =
+                json.hasToken(JsonToken.START_OBJECT) ? readObject(position, mayBeRenamed) : readImplied(position);
+        inError = wasInError;
+        if (unfilledContainers.size() > unfilledBefore && hooks.reachesNothingBefore(start)) {
+            // Only finish() can fill these containers.
+            hooks.reach(0);
         }
+        Object replacement = hooks.end(start, structureCount);
+        if (replacement == null) {
+            return value;
+        }
+        if (!position.accepts(replacement.getClass())) {
+            throw new ValueCodecException("is replaced by readResolve with a "
+                    + replacement.getClass().getName() + ", but declared as " + position
+                    + "; declare a common supertype");
+        }
+        store(start.number(), replacement);
+        return replacement;
+    }
+
+    /** Runs the hook when the value and all objects that it reaches are complete. Call this last in {@link Shape#read}. */
+    public void addHook(Object value, ReadHooks.Hook hook) {
+        hooks.add(value, hook, inError);
+    }
+
+    /** Runs the action after the hooks of the current cycle, if there are any, because a hook can change a hash code. */
+    public void refillAfterHooks(DeferredAction refill) {
+        hooks.addRefill(refill);
+    }
+
+    /** Reads a scalar or an array, which has no type name. */
+    private Object readImplied(ValuePosition position) throws IOException {
         Shape shape = position.expectedShape();
         if (shape == null) {
-            shape = position.shapeForToken(token);
+            shape = position.shapeForToken(json.currentToken());
         }
         if (shape.hasMembers() || shape.needsTypeName()) {
             throw typeMismatch(position.toString());
@@ -234,7 +280,7 @@ public final class StateReader {
      */
     public @Nullable Object readUndeclared(ValuePosition position) throws IOException {
         boolean mayBeRenamed = !JdkClasses.isJdkClass(position.declared().raw());
-        return json.hasToken(JsonToken.START_OBJECT) ? readObject(position, mayBeRenamed) : readValue(position);
+        return json.hasToken(JsonToken.START_OBJECT) ? readStructure(position, mayBeRenamed) : readValue(position);
     }
 
     private Shape readRenamedType(ValuePosition position) throws IOException {
@@ -370,6 +416,10 @@ public final class StateReader {
             known = new ForwardReference();
             store(number, known);
         }
+        if (known instanceof ForwardReference reference && !inError) {
+            requiredReferences.add(reference);
+        }
+        hooks.reach(number);
         if (openObjects.get(number)) {
             lowestOpenNumber = Math.min(lowestOpenNumber, number);
         }
@@ -395,7 +445,7 @@ public final class StateReader {
     // Unknown fields
 
     /** Records a stored field that has a value, but is not declared. */
-    void recordDropped(String name) {
+    public void recordDropped(String name) {
         droppedNames.add(name);
     }
 
@@ -589,6 +639,10 @@ public final class StateReader {
             unfilledContainers.remove(first.getKey());
             first.getKey().resolve(first.getValue());
         }
+        if (requiredReferences.stream().anyMatch(reference -> reference.object() == null)) {
+            throw unresolvedCycle();
+        }
+        hooks.finish();
         for (Throwable error : errors) {
             // The code that catches an exception usually prints it, and the message may be computed from its fields.
             budget.chargePrint(error);
@@ -597,9 +651,14 @@ public final class StateReader {
             if (values[i] instanceof ForwardReference reference) {
                 values[i] = reference.object();
                 if (values[i] == null) {
-                    throw new ValueCodecException("is part of a reference cycle that cannot be recreated");
+                    throw unresolvedCycle();
                 }
             }
         }
+    }
+
+    private static ValueCodecException unresolvedCycle() {
+        return new ValueCodecException("a value is part of a reference cycle that cannot be recreated, such as an array"
+                + " that contains itself; use an ArrayList or an ordinary class in the cycle");
     }
 }

@@ -3,6 +3,7 @@ package org.hatask.internal.codec.format;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -60,6 +61,11 @@ public final class StateWriter {
 
     /** The number of exceptions that enclose the current value. */
     private int errorDepth;
+
+    /** The numbers of the objects that are written to their end. A reference to another object closes a cycle. */
+    private final BitSet finishedNumbers = new BitSet();
+
+    private boolean isTrialReadRequested;
 
     public StateWriter(
             JsonGenerator json,
@@ -122,11 +128,19 @@ public final class StateWriter {
         readCosts.add(cost);
     }
 
+    /** Records that only reading shows whether the current value arrives. An exception arrives in any case. */
+    public void requestTrialRead() {
+        isTrialReadRequested |= errorDepth == 0;
+    }
+
     /**
-     * Returns whether reading the output may exceed the decoding budget. This is an estimate; only reading gives the
-     * exact result.
+     * Returns whether reading the output may fail, for example because it exceeds the decoding budget. This is an
+     * estimate; only reading gives the exact result.
      */
     public boolean mayBeTooExpensive(int length) {
+        if (isTrialReadRequested) {
+            return true;
+        }
         // Half of the budget leaves a margin for the work that the estimate does not cover.
         DecodingBudget halfBudget = new DecodingBudget(allowed, length, 2);
         try {
@@ -226,10 +240,17 @@ public final class StateWriter {
             require(position, shape.type());
         }
         // A new object is registered under the number of the structure that starts next.
-        Integer earlierNumber = shape.hasIdentity() ? numbersByObject.putIfAbsent(value, structureCount) : null;
+        int number = structureCount;
+        Integer earlierNumber = shape.hasIdentity() ? numbersByObject.putIfAbsent(value, number) : null;
         if (earlierNumber != null) {
+            // Only an ordinary object is certain to exist before its parts.
+            if (!finishedNumbers.get(earlierNumber) && (!shape.hasMembers() || value instanceof Record)) {
+                requestTrialRead();
+            }
             writeReference(earlierNumber, position, shape, isTypeImplied);
-        } else if (isTypeImplied && !shape.hasMembers() && !isRaw(value) && !PackedNumbers.isPacked(value)) {
+            return;
+        }
+        if (isTypeImplied && !shape.hasMembers() && !isRaw(value) && !PackedNumbers.isPacked(value)) {
             shape.write(this, value);
         } else {
             startObject();
@@ -249,6 +270,9 @@ public final class StateWriter {
                 shape.write(this, value);
             }
             json.writeEndObject();
+        }
+        if (shape.hasIdentity()) {
+            finishedNumbers.set(number);
         }
     }
 

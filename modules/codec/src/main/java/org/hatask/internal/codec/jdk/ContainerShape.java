@@ -14,6 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.hatask.internal.codec.format.DeclaredType;
 import org.hatask.internal.codec.format.DecodingBudget;
+import org.hatask.internal.codec.format.JdkClasses;
 import org.hatask.internal.codec.format.Shape;
 import org.hatask.internal.codec.format.Shapes;
 import org.hatask.internal.codec.format.StateReader;
@@ -145,7 +146,20 @@ public final class ContainerShape extends Shape {
         }
         boolean comparesItems = isSorted || container instanceof Set || container instanceof Map;
         StateReader.Items items = in.readItems(comparesItems, positions);
+        if (comparesItems && target == null) {
+            in.refillAfterHooks(() -> refill(in, container));
+        }
         return in.fillWhenResolved(container, items, () -> fill(in, container, items.parts()));
+    }
+
+    private void refill(StateReader in, Object container) throws IOException {
+        @Nullable Object[] items = JdkClasses.items(container);
+        if (container instanceof Map<?, ?> map) {
+            map.clear();
+        } else {
+            ((Collection<?>) container).clear();
+        }
+        fill(in, container, items);
     }
 
     @SuppressWarnings("unchecked")

@@ -168,11 +168,7 @@ public final class JdkValues {
                 value -> value.isPresent() ? new Object[] {value.getAsDouble()} : new Object[0],
                 parts -> parts.length == 0 ? OptionalDouble.empty() : OptionalDouble.of(onlyPart(parts)),
                 types(double.class));
-        composite(
-                AtomicReference.class,
-                value -> new Object[] {value.get()},
-                parts -> new AtomicReference<>(parts[0]),
-                typeArgumentOf(AtomicReference.class));
+        ALL.add(new JdkType(AtomicReference.class.getName(), AtomicReference.class, false, AtomicReferenceShape::new));
         holder(AtomicBoolean.class, AtomicBoolean::get, AtomicBoolean::new, types(boolean.class));
         holder(AtomicInteger.class, AtomicInteger::get, AtomicInteger::new, types(int.class));
         holder(AtomicLong.class, AtomicLong::get, AtomicLong::new, types(long.class));
@@ -221,8 +217,8 @@ public final class JdkValues {
                 types(long.class, double.class, double.class, double.class));
 
         holder(Date.class, Date::getTime, Date::new, types(long.class));
-        holder(java.sql.Date.class, Date::getTime, java.sql.Date::new, types(long.class));
-        holder(java.sql.Time.class, Date::getTime, java.sql.Time::new, types(long.class));
+        ALL.add(SqlDates.type(java.sql.Date.class, java.sql.Date::new));
+        ALL.add(SqlDates.type(java.sql.Time.class, java.sql.Time::new));
         composite(
                 Timestamp.class,
                 value -> new Object[] {value.getTime(), value.getNanos()},
