@@ -317,7 +317,7 @@ class HostileRowsTest {
 
     private static String refusal(String value) {
         try {
-            codec.readStoredArguments(PLACE, arguments(value));
+            codec.readStoredArguments(PLACE, arguments(value), codec.version());
             return "";
         } catch (CodecException e) {
             return e.getMessage();

@@ -88,7 +88,7 @@ final class AllowedClasses implements ClassRules {
             "org.springframework.validation.beanvalidation.SpringValidatorAdapter$ViolationObjectError");
 
     /** The package that implements the value interfaces of the API. */
-    private static final String API_VALUES = TimingValue.class.getPackageName();
+    static final String API_VALUES = TimingValue.class.getPackageName();
 
     /** The pages that MyBatis plugins return where a method declares only {@code List} or {@code IPage}. */
     private static final Set<String> LIBRARY_PAGES = Set.of(

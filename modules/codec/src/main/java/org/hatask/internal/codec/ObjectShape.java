@@ -23,6 +23,7 @@ import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
+import org.hatask.internal.codec.initial.InitialValues;
 import org.hatask.internal.codec.jdk.ContainerShape;
 import org.hatask.internal.codec.jdk.JdkTypes;
 import org.jspecify.annotations.Nullable;
@@ -122,7 +123,8 @@ final class ObjectShape extends Shape {
             eventSource.read(in, object);
             in.json().nextToken();
         }
-        StateField.readAll(in, fields, (index, value) -> fields.get(index).set(object, value));
+        InitialValues.readFields(
+                in, type(), fields, (index, value) -> fields.get(index).set(object, value));
         in.closeObject(number);
         return object;
     }

@@ -17,6 +17,7 @@ import org.hatask.internal.codec.format.Shapes;
 import org.hatask.internal.codec.format.StateField;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
+import org.hatask.internal.codec.format.UnknownField;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.jspecify.annotations.Nullable;
@@ -135,7 +136,7 @@ final class ProtobufShape extends Shape {
         Object message = call(parse, parser(), bytes);
         if (countUnknownBytes((int) call(size, message), bytes) > unknownToWriter) {
             // The rule for unknown fields applies. The writer has set this one, so it is never empty.
-            in.recordDropped("(a field that is not in the .proto file)");
+            in.unknownFields().add(new UnknownField(type(), "(without a name)", 0, false));
         }
         Object value = isBuilder ? call(ClassUtils.getMethod(message.getClass(), "toBuilder"), message) : message;
         in.register(number, value);
@@ -157,7 +158,7 @@ final class ProtobufShape extends Shape {
         Object value = constructor.newInstance();
         BitSet stored = new BitSet();
         in.openObject(number, value);
-        StateField.readAll(in, fields, (index, part) -> {
+        StateField.readAll(in, type(), fields, (index, part) -> {
             stored.set(index);
             fields.get(index).set(value, part);
         });

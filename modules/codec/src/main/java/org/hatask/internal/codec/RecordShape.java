@@ -16,6 +16,7 @@ import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
+import org.hatask.internal.codec.initial.InitialValues;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,7 @@ final class RecordShape extends Shape {
 
     private final List<StateField> fields;
     private final Constructor<?> constructor;
-    /** The values of components that are missing from the input: null, zero or false. */
+    /** The values of components that are missing from the input and have no initial value: null, zero or false. */
     private final @Nullable Object[] defaults;
 
     private final boolean hasIdentity;
@@ -70,7 +71,7 @@ final class RecordShape extends Shape {
     @Override
     public Object read(StateReader in, int number) throws IOException {
         @Nullable Object[] values = defaults.clone();
-        StateField.readAll(in, fields, (index, value) -> values[index] = value);
+        InitialValues.readFields(in, type(), fields, (index, value) -> values[index] = value);
         return in.assemble(number, new StateReader.Items(values, null), this::instantiate);
     }
 

@@ -38,6 +38,8 @@ import org.hatask.internal.codec.format.RawArrays;
 import org.hatask.internal.codec.format.StateField;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
+import org.hatask.internal.codec.format.UnknownField;
+import org.hatask.internal.codec.format.UnknownField.Policy;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.hatask.internal.codec.jdk.JdkType;
@@ -194,6 +196,7 @@ public final class StateFormat {
         private final boolean isForStore;
         private final boolean allowsRawArrays;
         private final Layout layout;
+        private final Policy unknownFields;
 
         private Values(
                 Map<String, Type> types, ClassLoader loader, Collection<String> roots, Collection<Type> signature) {
@@ -205,15 +208,18 @@ public final class StateFormat {
             this.isForStore = false;
             this.allowsRawArrays = false;
             this.layout = new Layout.Fixed();
+            this.unknownFields = Policy.DROP;
         }
 
-        private Values(Values original, boolean isForStore, boolean allowsRawArrays, Layout layout) {
+        private Values(
+                Values original, boolean isForStore, boolean allowsRawArrays, Layout layout, Policy unknownFields) {
             this.names = original.names;
             this.positions = original.positions;
             this.allowed = original.allowed;
             this.isForStore = isForStore;
             this.allowsRawArrays = allowsRawArrays;
             this.layout = layout;
+            this.unknownFields = unknownFields;
         }
 
         /**
@@ -221,16 +227,21 @@ public final class StateFormat {
          * control these fields, which may hold secrets such as the headers of a response.
          */
         public Values forStore() {
-            return new Values(this, true, false, layout);
+            return new Values(this, true, false, layout, unknownFields);
         }
 
         /** Returns a serializer that writes and reads {@link RawArrays}. Its output is not text, so it must never be stored. */
         public Values withRawArrays() {
-            return new Values(this, isForStore, true, layout);
+            return new Values(this, isForStore, true, layout, unknownFields);
         }
 
         public Values with(Layout layout) {
-            return new Values(this, isForStore, allowsRawArrays, layout);
+            return new Values(this, isForStore, allowsRawArrays, layout, unknownFields);
+        }
+
+        /** Returns a serializer that throws {@link UnknownField.RefusedException} for an unknown field that the policy does not drop. */
+        public Values with(Policy unknownFields) {
+            return new Values(this, isForStore, allowsRawArrays, layout, unknownFields);
         }
 
         /**
@@ -396,6 +407,9 @@ public final class StateFormat {
                     try {
                         readInto(values, reader, json);
                         reader.finish(values);
+                        if (unknownFields != Policy.DROP) {
+                            requireNoLoss(reader.unknownFields(), json);
+                        }
                     } catch (ValueCodecException e) {
                         if (!leniently) {
                             throw e;
@@ -415,6 +429,29 @@ public final class StateFormat {
                 }
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
                 throw translate(e);
+            }
+        }
+
+        private void requireNoLoss(List<UnknownField> fields, byte[] json) throws IOException {
+            ValueTree tree = null;
+            for (UnknownField field : fields) {
+                // The application does not control these classes, and their fields differ between versions of a
+                // library.
+                if (allowed.isLibraryData(field.owner())
+                        || AllowedClasses.API_VALUES.equals(field.owner().getPackageName())) {
+                    continue;
+                }
+                boolean isEmpty = field.isEmptyScalar();
+                if (unknownFields == Policy.DROP_IF_EMPTY && field.structure() != 0) {
+                    if (tree == null) {
+                        tree = new ValueTree(factory, shapes, input(json));
+                        tree.parseWithoutLongArrays(storedNames(json));
+                    }
+                    isEmpty = tree.isEmpty(field.structure());
+                }
+                if (unknownFields == Policy.REFUSE || !isEmpty) {
+                    throw new UnknownField.RefusedException(field);
+                }
             }
         }
 

@@ -10,17 +10,23 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.stream.Stream;
 import org.hatask.internal.codec.format.JdkClasses;
 import org.hatask.internal.codec.format.PackedNumbers;
 import org.hatask.internal.codec.format.RawArrays;
 import org.hatask.internal.codec.format.Shapes;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
+import org.hatask.internal.codec.format.UnknownField;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.hatask.internal.codec.jdk.JdkContainers;
@@ -30,7 +36,7 @@ import org.hatask.internal.codec.jdk.ScalarShape;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts one output of {@link StateWriter} to maps and lists for a migration, and back. Loads no class. References and repeated type
+ * Converts one output of {@link StateWriter} to maps and lists, and back, for a migration or to inspect unknown fields. Loads no class. References and repeated type
  * names are numbers that an edit would invalidate, so the tree has shared nodes and full names instead. Used by one thread.
  */
 final class ValueTree {
@@ -63,6 +69,12 @@ final class ValueTree {
 
     /** Returns the top-level values under the given names. */
     Map<String, @Nullable Object> parse(List<String> names) throws IOException {
+        Map<String, @Nullable Object> root = parseWithoutLongArrays(names);
+        longArrays.forEach((list, array) -> PackedNumbers.elements(array).forEachOrdered(list::add));
+        return root;
+    }
+
+    Map<String, @Nullable Object> parseWithoutLongArrays(List<String> names) throws IOException {
         Map<String, @Nullable Object> root = new LinkedHashMap<>();
         nodesByNumber.add(root);
         try (JsonParser json = input.createParser(factory, 0)) {
@@ -72,8 +84,34 @@ final class ValueTree {
                 root.put(name, read(json));
             }
         }
-        longArrays.forEach((list, array) -> PackedNumbers.elements(array).forEachOrdered(list::add));
         return root;
+    }
+
+    /** Returns whether the parsed structure with this number is an empty container or optional, or a wrapped zero. */
+    boolean isEmpty(int structure) {
+        Object node = nodesByNumber.get(structure);
+        if (!(node instanceof Map<?, ?> members && members.get(StateWriter.TYPE) instanceof String name)) {
+            return hasAtMost(0, node);
+        }
+        JdkType type = JdkTypes.byName(name);
+        Object content = members.get(StateWriter.VALUE);
+        if (content == null) {
+            return name.equals("kotlin.collections.EmptyMap");
+        }
+        if (name.startsWith(JdkContainers.VIEW) && content instanceof List<?> parts && parts.size() == 1) {
+            content = parts.get(0) instanceof Map<?, ?> inner ? inner.get(StateWriter.VALUE) : parts.get(0);
+        }
+        // These arrays have one more element: the comparator, or a constant that names the enum.
+        boolean hasExtra = type != null
+                && Stream.of(SortedSet.class, SortedMap.class, PriorityQueue.class, EnumSet.class)
+                        .anyMatch(kind -> kind.isAssignableFrom(type.key()));
+        return (content instanceof List || content instanceof Map)
+                ? hasAtMost(hasExtra ? 1 : 0, content)
+                : UnknownField.isEmptyScalar(String.valueOf(content));
+    }
+
+    private boolean hasAtMost(int elements, Object node) {
+        return node instanceof List<?> list && list.size() <= elements && !longArrays.containsKey(list);
     }
 
     private @Nullable Object read(JsonParser json) throws IOException {

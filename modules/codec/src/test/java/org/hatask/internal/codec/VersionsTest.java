@@ -100,7 +100,7 @@ class VersionsTest {
     void aFieldThatTheWriterLacksGetsItsDefaultValue() throws Exception {
         assertThat((NewPet) read(new OldPet(), NewPet.class)).satisfies(pet -> {
             assertThat(pet.name).isEqualTo("Rex");
-            assertThat(pet.age).isZero();
+            assertThat(pet.age).isEqualTo(3);
         });
         assertThat(read(new OldPoint(1), NewPoint.class)).isEqualTo(new NewPoint(1, 0, null));
     }

@@ -23,6 +23,8 @@ import org.hatask.TaskResultException;
 import org.hatask.internal.codec.ApplicationBeans;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.StateFormat.Layout;
+import org.hatask.internal.codec.format.UnknownField;
+import org.hatask.internal.codec.format.UnknownField.Policy;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.definition.KotlinFunctions;
 import org.hatask.internal.definition.TaskDefinition;
@@ -56,6 +58,7 @@ public class TaskCodec {
 
     private final StateFormat format;
     private final Iterable<TaskMigration> migrations;
+    private final ApplicationVersion version;
     private final Set<String> tasksWithLostExceptions = ConcurrentHashMap.newKeySet();
     private final Set<String> tasksWithFailedMigrations = ConcurrentHashMap.newKeySet();
     private final Map<String, TaskFormats> formats = new ConcurrentHashMap<>();
@@ -73,14 +76,31 @@ public class TaskCodec {
      *     the task's method does not declare them
      * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
      * @param migrations iterated only when a value cannot be read
+     * @param version the version of the application on this node
      */
     public TaskCodec(
             int maxMessageSize,
             Collection<String> packages,
             ApplicationBeans beans,
-            Iterable<TaskMigration> migrations) {
+            Iterable<TaskMigration> migrations,
+            ApplicationVersion version) {
         this.format = new StateFormat(maxMessageSize - ENVELOPE_BYTES, packages, beans);
         this.migrations = migrations;
+        this.version = version;
+    }
+
+    /** Creates a codec for an application without a version. */
+    public TaskCodec(
+            int maxMessageSize,
+            Collection<String> packages,
+            ApplicationBeans beans,
+            Iterable<TaskMigration> migrations) {
+        this(maxMessageSize, packages, beans, migrations, ApplicationVersion.NONE);
+    }
+
+    /** Returns the version that must be stored with the arguments and checkpoints that this node writes. */
+    public ApplicationVersion version() {
+        return version;
     }
 
     private TaskFormats formats(TaskDefinition task) {
@@ -131,18 +151,38 @@ public class TaskCodec {
         return task.signature().resultType() == void.class || task.signature().resultType() == Void.class;
     }
 
-    /** Reads the values as they are, or else as the migrations rewrite them. */
-    private @Nullable Object[] read(String task, Kind kind, StateFormat.Values values, byte[] json) {
+    /**
+     * Reads the values as they are, or else as the migrations rewrite them.
+     *
+     * <p>A field that this node's class lacks was either removed since the values were written, or is new to this node. Only a higher
+     * version proves the removal.
+     *
+     * @param writer the version that has written the values; null to drop all unknown fields
+     * @param unlessRemoved the policy for an unknown field that may be new
+     */
+    private @Nullable Object[] read(
+            String task,
+            Kind kind,
+            StateFormat.Values values,
+            byte[] json,
+            @Nullable ApplicationVersion writer,
+            Policy unlessRemoved) {
+        Policy policy = writer == null || version.isHigherThan(writer) ? Policy.DROP : unlessRemoved;
         try {
-            return values.read(json, null);
+            return values.with(policy).read(json, null);
         } catch (ValueCodecException e) {
             if (!migrations.iterator().hasNext()) {
-                throw unreadable(task, kind, e.getMessage(), e);
+                throw unreadable(task, kind, e.getMessage() + remedy(e, writer), e);
             }
+            // A migration that converts older values may leave their old fields in the tree. The migrations also run
+            // for newer values, and then a change elsewhere in the tree must not excuse the loss of a field.
+            boolean mayBeNewer =
+                    e instanceof UnknownField.RefusedException || (writer != null && writer.isHigherThan(version));
             try {
-                return values.readMigrated(json, tree -> migrate(task, kind, tree));
+                return values.with(mayBeNewer ? policy : Policy.DROP)
+                        .readMigrated(json, tree -> migrate(task, kind, tree));
             } catch (ValueCodecException remaining) {
-                throw unreadable(task, kind, remaining.getMessage(), remaining);
+                throw unreadable(task, kind, remaining.getMessage() + remedy(remaining, writer), remaining);
             } catch (RuntimeException failure) {
                 if (tasksWithFailedMigrations.add(task)) {
                     log.warn(
@@ -152,15 +192,24 @@ public class TaskCodec {
                 }
                 // The message of the failure may contain data, which the status must not show.
                 String type = failure.getClass().getName();
-                throw unreadable(task, kind, e.getMessage() + ", and the migration threw " + type, failure);
+                throw unreadable(
+                        task, kind, e.getMessage() + ", and the migration threw " + type + remedy(e, writer), failure);
             }
         }
     }
 
-    private static CodecException unreadable(String task, Kind kind, String reason, Exception cause) {
+    private String remedy(ValueCodecException problem, @Nullable ApplicationVersion writer) {
+        return problem instanceof UnknownField.RefusedException
+                ? ". If the field is new, run a version that has it. If it was removed, remove it in a TaskMigration bean,"
+                        + " or raise spring.application.version in each release (the writer had " + writer
+                        + ", this node has " + version + ")"
+                : ". Run a version that can read the value, or convert it in a TaskMigration bean";
+    }
+
+    private static CodecException unreadable(String task, Kind kind, String explanation, Exception cause) {
         return new CodecException(
                 "The " + kind.name().toLowerCase(Locale.ROOT) + " of task " + task + " cannot be deserialized: "
-                        + reason + ". Run a version that can read the value, or convert it in a TaskMigration bean",
+                        + explanation,
                 cause);
     }
 
@@ -195,15 +244,41 @@ public class TaskCodec {
     /**
      * Deserializes the arguments of a call. Accepts raw arrays for any task, because the caller's version may declare the task differently.
      *
-     * @throws CodecException if the arguments do not match the declared types
+     * <p>Drops an unknown field that is zero, false or empty. A call cannot wait for a newer node, so a release could otherwise not add a
+     * primitive field while the master is older.
+     *
+     * @throws CodecException if the arguments do not match the declared types, or if a field would be lost
      */
-    public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
-        return read(task.name(), Kind.ARGUMENTS, formats(task).arguments().withRawArrays(), json);
+    public @Nullable Object[] readArguments(TaskDefinition task, byte[] json, ApplicationVersion caller) {
+        return read(
+                task.name(),
+                Kind.ARGUMENTS,
+                formats(task).arguments().withRawArrays(),
+                json,
+                caller,
+                Policy.DROP_IF_EMPTY);
     }
 
-    /** Works like {@link #readArguments}, for arguments from the task store. */
-    public @Nullable Object[] readStoredArguments(TaskDefinition task, String json) {
-        return read(task.name(), Kind.ARGUMENTS, formats(task).arguments(), json.getBytes(StandardCharsets.UTF_8));
+    /** Deserializes the arguments of a call that this node has made. */
+    public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
+        return readArguments(task, json, version);
+    }
+
+    /**
+     * Deserializes arguments from the task store.
+     *
+     * @param writer the version that has serialized them; null if the row does not tell, so that all unknown fields are dropped
+     * @throws CodecException if the arguments do not match the declared types, or if a field would be lost
+     */
+    public @Nullable Object[] readStoredArguments(
+            TaskDefinition task, String json, @Nullable ApplicationVersion writer) {
+        return read(
+                task.name(),
+                Kind.ARGUMENTS,
+                formats(task).arguments(),
+                json.getBytes(StandardCharsets.UTF_8),
+                writer,
+                Policy.REFUSE);
     }
 
     /**
@@ -292,7 +367,8 @@ public class TaskCodec {
             throw new TaskResultException(readLostMessage(json), task, null, null, null);
         }
         try {
-            return result == null ? null : read(task, Kind.RESULT, result, json)[0];
+            // The method has run, so the caller gets the fields that its version knows.
+            return result == null ? null : read(task, Kind.RESULT, result, json, null, Policy.DROP)[0];
         } catch (CodecException e) {
             throw new TaskResultException(
                     "Task " + task + " was executed and is not retried. " + e.getMessage() + ".", task, null, null, e);
@@ -317,10 +393,11 @@ public class TaskCodec {
     /**
      * Deserializes a checkpoint.
      *
+     * @param writer as in {@link #readStoredArguments}
      * @throws CodecException if the checkpoint does not match the type
      */
-    public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type) {
-        Object checkpoint = readSaved(task, "checkpoint", json, type);
+    public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type, @Nullable ApplicationVersion writer) {
+        Object checkpoint = readSaved(task, "checkpoint", json, type, writer);
         if (!type.isInstance(checkpoint)) {
             throw new CodecException(
                     "The checkpoint of task " + task + " cannot be deserialized as " + type.getName(), null);
@@ -357,13 +434,15 @@ public class TaskCodec {
      * Deserializes a checkpoint or the result of a step.
      *
      * @param name the key of the value in the tree of a migration
+     * @param writer as in {@link #readStoredArguments}
      * @throws CodecException if the value does not match the type
      */
-    public @Nullable Object readSaved(TaskDefinition task, String name, byte[] json, Class<?> type) {
+    public @Nullable Object readSaved(
+            TaskDefinition task, String name, byte[] json, Class<?> type, @Nullable ApplicationVersion writer) {
         StateFormat.Values values = format.values(
                         Map.of(name, type), task.signature().method().getDeclaringClass(), signature(task))
                 .with(new Layout.Undeclared());
-        return read(task.name(), Kind.CHECKPOINT, values, json)[0];
+        return read(task.name(), Kind.CHECKPOINT, values, json, writer, Policy.REFUSE)[0];
     }
 
     // Errors

@@ -489,7 +489,7 @@ final class Link {
         }
         if (registered) {
             long id = call.correlationId();
-            context.receiver().receive(call, peer.nodeId(), new SlotReports(id), response -> {
+            context.receiver().receive(call, peer, new SlotReports(id), response -> {
                 byte[] frame = encode(response);
                 Link responseLink = context.served().complete(peer, id, frame, nanoTime.getAsLong());
                 reserved.release();

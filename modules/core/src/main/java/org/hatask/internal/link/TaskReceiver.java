@@ -2,12 +2,15 @@ package org.hatask.internal.link;
 
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.CallKeys;
 import org.hatask.internal.attempt.Outcome;
@@ -15,6 +18,7 @@ import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.attempt.SlotListener;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.attempt.Trace;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.definition.TaskDefinition;
@@ -23,6 +27,7 @@ import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.link.protocol.CallBody;
 import org.hatask.internal.link.protocol.Frame;
+import org.hatask.internal.link.protocol.Handshake.PeerId;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +37,13 @@ import org.slf4j.LoggerFactory;
  * arguments are deserialized only when the task is executed. Stateless; runs on the thread that reads the link.
  *
  * @param registry called for every call, and must not block
+ * @param members finds the record of a member by its id; called for every call, and must not block
  */
-public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, TaskExecutor executor) {
+public record TaskReceiver(
+        Supplier<TaskRegistry> registry,
+        TaskCodec codec,
+        TaskExecutor executor,
+        Function<String, Optional<Node>> members) {
 
     private static final Logger log = LoggerFactory.getLogger(TaskReceiver.class);
 
@@ -46,10 +56,9 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
      * @param slotListener used only if the caller has asked for the reports
      * @param responder called exactly once, either on this thread or later on an executor thread
      */
-    void receive(
-            Frame.Call call, String callerNode, SlotListener slotListener, Consumer<Frame.CallResponse> responder) {
+    void receive(Frame.Call call, PeerId caller, SlotListener slotListener, Consumer<Frame.CallResponse> responder) {
         try {
-            admit(call, callerNode, slotListener, responder);
+            admit(call, caller, slotListener, responder);
         } catch (RuntimeException e) {
             log.error(
                     "Unexpected error before the start of task {} {}#{} from node {}. The call is refused, so the caller "
@@ -57,14 +66,14 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
                     call.task(),
                     call.taskId(),
                     call.attempt(),
-                    callerNode,
+                    caller.nodeId(),
                     e);
             responder.accept(refused(call, Refusal.BUSY, "the node failed to admit the task; see the node's log"));
         }
     }
 
     private void admit(
-            Frame.Call call, String callerNode, SlotListener slotListener, Consumer<Frame.CallResponse> responder) {
+            Frame.Call call, PeerId caller, SlotListener slotListener, Consumer<Frame.CallResponse> responder) {
         TaskDefinition task = registry.get().find(call.task()).orElse(null);
         if (task == null || !task.signature().text().equals(call.signature())) {
             responder.accept(refused(
@@ -105,7 +114,7 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
                 task.direct().timeout(),
                 deadline,
                 call.headers().containsKey(PendingCall.INHERITED_DEADLINE),
-                callerNode,
+                caller.nodeId(),
                 body.context(),
                 Trace.of(call.headers()),
                 depth(call.headers()),
@@ -117,11 +126,20 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
         // Attached before the start. Otherwise the link's thread would serialize the result of a fast task.
         running.whenComplete((outcome, error) -> responder.accept(toResponse(call, task, outcome, error)));
         try {
-            executor.submitRemote(attempt, () -> codec.readArguments(task, body.arguments()), running::complete);
+            executor.submitRemote(
+                    attempt, () -> codec.readArguments(task, body.arguments(), versionOf(caller)), running::complete);
         } catch (RuntimeException | Error e) {
             // The attempt may have started, so report an unknown outcome and not a refusal.
             running.completeExceptionally(e);
         }
+    }
+
+    /** Ignores the record of another incarnation, which may have run another version under the same id. */
+    private ApplicationVersion versionOf(PeerId caller) {
+        return ApplicationVersion.of(members.apply(caller.nodeId())
+                .filter(member -> member.incarnation().equals(caller.incarnation()))
+                .map(Node::version)
+                .orElse(null));
     }
 
     /** Returns how deeply a call is nested in other task calls, or 0 if the header is missing or malformed. */

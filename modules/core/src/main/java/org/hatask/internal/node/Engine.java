@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.balance.AvoidingChooser;
@@ -135,7 +136,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 settings.link().maxMessageSize(),
                 settings.applicationPackages(),
                 beans.getBean(KnownBeans.class),
-                () -> beans.getBeanProvider(TaskMigration.class).orderedStream().iterator());
+                () -> beans.getBeanProvider(TaskMigration.class).orderedStream().iterator(),
+                ApplicationVersion.of(self().version()));
         callers = CallerContexts.detect(settings, beans);
         invoker = new TaskInvoker(registrar.proxies(), callers.context());
         submissionCheck = new SubmissionCheck(beans, registrar.proxies(), callers.context());
@@ -246,7 +248,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     }
 
     private LinkTransport newTransport(Connector connector) {
-        TaskReceiver receiver = new TaskReceiver(this::tasks, codec, executor);
+        TaskReceiver receiver = new TaskReceiver(
+                this::tasks, codec, executor, id -> cluster.state().view().member(id));
         Supplier<NodeReport> report = () -> HealthReports.own(executor, callCounter)
                 .withEpoch(cluster.election().mastership().heldEpoch());
         return new LinkTransport(

@@ -5,16 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import java.math.BigDecimal;
+import java.time.DayOfWeek;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import kotlin.KotlinVersion;
 import kotlin.collections.CollectionsKt;
+import kotlin.collections.MapsKt;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.HaTask;
 import org.hatask.TaskResultException;
@@ -22,9 +26,11 @@ import org.hatask.internal.definition.KotlinFunctions;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.spi.TaskMigration;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -46,7 +52,15 @@ class ChangedValuesTest {
 
     record Parcel(Address to) {}
 
+    record Extended(String street, Object extra) {}
+
     static class Versions {
+        @HaTask
+        public void extended(Extended to) {}
+
+        @HaTask
+        public void plain(Street to) {}
+
         @HaTask
         public void move(long from, long to) {}
 
@@ -145,7 +159,101 @@ class ChangedValuesTest {
         Parcel parcel = new Parcel(new Address("a", null));
 
         assertThat(call("letter", "parcel", new Letter(null, new Street("a")))).containsExactly(parcel);
-        assertThat(read("parcel", "{'item':{'weight':1,'to':{'street':'a'}}}")).containsExactly(parcel);
+        assertThat(readStored("parcel", "{'item':{'weight':1,'to':{'street':'a'}}}", "1", "2"))
+                .containsExactly(parcel);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2.0, 1.0", "1.10, 1.9", "1.0, 1.0.0", "1.0-1, 1.0-2", "'', ''", "'', 2", "1, ''", "0a1b2c3, 9f8e7d6"})
+    void anUnknownFieldIsUnreadableUnlessTheReaderIsProvablyNewer(String writer, String reader) {
+        String json = "{'to':{'street':'a','city':'s3cret'}}";
+
+        assertUnreadable(() -> readStored("plain", json, writer, reader), "the field city is not declared");
+        assertUnreadable(() -> readStored("plain", json, writer, reader), "spring.application.version");
+        assertThat(readStored("plain", "{'to':{'street':'a','city':null}}", writer, reader))
+                .containsExactly(new Street("a"));
+    }
+
+    @Test
+    void aHigherVersionDropsARemovedFieldAndSoDoesEveryReaderOfFormat1() {
+        String json = "{'to':{'street':'a','city':'Rome'}}";
+
+        assertThat(readStored("plain", json, "1.9", "v1.10.0-SNAPSHOT")).containsExactly(new Street("a"));
+        assertThat(readStored("plain", json, null, "")).containsExactly(new Street("a"));
+    }
+
+    @Test
+    void onlyADirectCallDropsZeroFalseAndEmpty() {
+        for (Object empty : List.of(
+                0,
+                0L,
+                0.0,
+                false,
+                "",
+                '\0',
+                new BigDecimal("0.00"),
+                Optional.empty(),
+                new int[0],
+                new ArrayList<>(),
+                List.of(),
+                Map.of(),
+                new TreeSet<>(),
+                EnumSet.noneOf(DayOfWeek.class),
+                Collections.emptyMap(),
+                Collections.emptySortedSet(),
+                CollectionsKt.emptyList(),
+                MapsKt.emptyMap())) {
+            String json =
+                    new String(codec.writeArguments(task("extended"), new Object[] {new Extended("a", empty)}), UTF_8);
+
+            assertThat(read("plain", json)).as(json).containsExactly(new Street("a"));
+            assertUnreadable(() -> readStored("plain", json, "", ""), "the field extra");
+        }
+        assertThat(read("plain", "{'to':{'first':[],'street':'a','shared':{'.ref':2}}}"))
+                .containsExactly(new Street("a"));
+        for (Object value : List.of(
+                1,
+                0.5,
+                true,
+                " ",
+                Optional.of(0),
+                new int[100],
+                List.of(0),
+                List.of(List.of()),
+                Map.of("", 0),
+                new TreeSet<>(Set.of(0)),
+                EnumSet.of(DayOfWeek.MONDAY),
+                Collections.singleton(0),
+                DayOfWeek.MONDAY,
+                new Price(0))) {
+            assertUnreadable(() -> call("extended", "plain", new Extended("a", value)), "the field extra");
+        }
+    }
+
+    @Test
+    void aMigrationRemovesAFieldWithoutAVersionButAnUnrelatedChangeDoesNot() {
+        String json = "{'to':{'street':'a','city':'s3cret'}}";
+        migrate(stored -> fields(stored.get("to")).put("street", "b"));
+        assertUnreadable(() -> readStored("plain", json, "", ""), "the field city");
+
+        migrate(stored -> fields(stored.get("to")).remove("city"));
+        assertThat(readStored("plain", json, "", "")).containsExactly(new Street("b"));
+    }
+
+    @Test
+    void aMigrationMayLeaveTheOldNameOfAFieldUnlessTheWriterIsNewer() {
+        String json = "{'to':{'road':'a'}}";
+        migrate(stored ->
+                fields(stored.get("to")).put("street", fields(stored.get("to")).get("road")));
+
+        assertThat(readStored("plain", json, "", "")).containsExactly(new Street("a"));
+        assertUnreadable(() -> readStored("plain", json, "2", "1"), "the field road");
+    }
+
+    @Test
+    void aResultMayHaveAnUnknownField() {
+        assertThat(codec.readStoredResult(task("order"), "[{\"cents\":1,\"tax\":2}]"))
+                .isEqualTo(new Price(1));
     }
 
     @Test
@@ -184,9 +292,12 @@ class ChangedValuesTest {
         byte[] json = codec.writeCheckpoint(task("move"), new Price(1999));
         byte[] moved = new String(json, UTF_8).replace("org.hatask", "com.gone").getBytes(UTF_8);
 
-        assertThat(codec.readCheckpoint(task("move"), json, Cost.class)).isEqualTo(new Cost(1999));
-        assertThat(codec.readCheckpoint(task("move"), moved, Cost.class)).isEqualTo(new Cost(1999));
-        assertUnreadable(() -> codec.readCheckpoint(task("move"), json, Amount.class), "checkpoint.value");
+        assertThat(codec.readCheckpoint(task("move"), json, Cost.class, codec.version()))
+                .isEqualTo(new Cost(1999));
+        assertThat(codec.readCheckpoint(task("move"), moved, Cost.class, codec.version()))
+                .isEqualTo(new Cost(1999));
+        assertUnreadable(
+                () -> codec.readCheckpoint(task("move"), json, Amount.class, codec.version()), "checkpoint.value");
     }
 
     @Test
@@ -219,7 +330,7 @@ class ChangedValuesTest {
         });
 
         assertThat(codec.readResult(task("exactOrder"), result)).isEqualTo(new Amount(1999));
-        assertThat(codec.readCheckpoint(task("exactOrder"), checkpoint, Amount.class))
+        assertThat(codec.readCheckpoint(task("exactOrder"), checkpoint, Amount.class, codec.version()))
                 .isEqualTo(new Amount(7));
     }
 
@@ -270,6 +381,18 @@ class ChangedValuesTest {
 
     private Object[] read(String reader, String json) {
         return codec.readArguments(task(reader), json.replace('\'', '"').getBytes(UTF_8));
+    }
+
+    /** @param writer null for a row of format 1 */
+    private Object[] readStored(String task, String json, @Nullable String writer, String reader) {
+        return new TaskCodec(1024 * 1024, List.of(), value -> false, migrations, ApplicationVersion.of(reader))
+                .readStoredArguments(
+                        task(task), json.replace('\'', '"'), writer == null ? null : ApplicationVersion.of(writer));
+    }
+
+    @SuppressWarnings("unchecked")
+    private static Map<String, Object> fields(Object node) {
+        return (Map<String, Object>) node;
     }
 
     private static TaskDefinition task(String name) {

@@ -139,7 +139,7 @@ class HostileJsonTest {
         StringBuilder keys = new StringBuilder("{\".type\":\"java.util.HashMap\",\".value\":[");
         StringBuilder members = new StringBuilder("{");
         names.forEach(name -> keys.append('"').append(name).append("\",1,"));
-        names.forEach(name -> members.append('"').append(name).append("\":1,"));
+        names.forEach(name -> members.append('"').append(name).append("\":0,"));
 
         assertThat(((Map<?, ?>) read("map", keys + "\"end\",1]}")[0])).hasSize(names.size() + 1);
         assertThat(read("leaf", members + "\"name\":null,\"count\":7}")).containsExactly(new Leaf(null, 7));
@@ -180,7 +180,7 @@ class HostileJsonTest {
 
         assertRefused("leaf", gadget, "leaf is not a valid org.hatask.internal.attempt.HostileJsonTest$Leaf");
         assertRefused("text", gadget, "");
-        read("leaf", "{\"name\":null,\"count\":1,\"unknown\":" + gadget + "}");
+        assertRefused("leaf", "{\"name\":null,\"count\":1,\"unknown\":" + gadget + "}", "would be lost");
 
         assertThat(gadgetLoaded).isFalse();
     }

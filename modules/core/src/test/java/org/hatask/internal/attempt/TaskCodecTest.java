@@ -139,7 +139,8 @@ class TaskCodecTest {
             assertThat(codec.readArguments(task, arguments)).hasSize(1);
             assertThat(codec.readResult(task, result)).isInstanceOf(Note.class);
             assertThatExceptionOfType(CodecException.class)
-                    .isThrownBy(() -> codec.readStoredArguments(task, new String(arguments, StandardCharsets.UTF_8)))
+                    .isThrownBy(
+                            () -> codec.readStoredArguments(task, new String(arguments, StandardCharsets.UTF_8), null))
                     .withMessageContaining("names an array that is not in the data");
             assertThatExceptionOfType(TaskResultException.class)
                     .isThrownBy(() -> codec.readStoredResult(task, new String(result, StandardCharsets.UTF_8)))
@@ -235,14 +236,16 @@ class TaskCodecTest {
 
     @Test
     void aCheckpointIsReadAsTheRequestedTypeOrRefused() {
-        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, trade), Trade.class))
+        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, trade), Trade.class, codec.version()))
                 .isEqualTo(trade);
-        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, 7), Integer.class))
+        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, 7), Integer.class, codec.version()))
                 .isEqualTo(7);
-        assertThat((Object) codec.readCheckpoint(book, codec.writeCheckpoint(book, List.of(7L)), List.class))
+        assertThat((Object) codec.readCheckpoint(
+                        book, codec.writeCheckpoint(book, List.of(7L)), List.class, codec.version()))
                 .isEqualTo(List.of(7L));
         assertThatExceptionOfType(CodecException.class)
-                .isThrownBy(() -> codec.readCheckpoint(book, codec.writeCheckpoint(book, "x"), Trade.class));
+                .isThrownBy(() ->
+                        codec.readCheckpoint(book, codec.writeCheckpoint(book, "x"), Trade.class, codec.version()));
     }
 
     @Test

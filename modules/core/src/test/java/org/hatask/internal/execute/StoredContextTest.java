@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.Trace;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +28,26 @@ class StoredContextTest {
         assertThat(headersOf("\n\n: x\nno separator\nbell: \u0007\nb3: a: b")).isEqualTo(Map.of("b3", "a: b"));
         assertThat(headersOf("\nb3: " + "a".repeat(StoredContext.MAX_TRACE_LENGTH)))
                 .isEmpty();
+    }
+
+    @Test
+    void theStampIsNoHeaderAndLeavesRoomForTheHeaders() {
+        ApplicationVersion version = ApplicationVersion.of("2.4.0-SNAPSHOT");
+        Map<String, String> headers = Map.of("b3", "1", "baggage", "b".repeat(StoredContext.MAX_TRACE_LENGTH - 20));
+
+        String text = StoredContext.stamp(new StoredContext("\tann", Trace.of(headers)).text(), version);
+
+        assertThat(StoredContext.writer(text)).isEqualTo(version);
+        assertThat(StoredContext.parse(text).values()).isEqualTo("\tann");
+        assertThat(headersOf(text)).isEqualTo(Map.of("b3", "1"));
+    }
+
+    @Test
+    void onlyATextOfFormat1HasNoWriter() {
+        assertThat(StoredContext.writer("\tann\nb3: version=1")).isNull();
+        assertThat(StoredContext.writer(StoredContext.stamp("", ApplicationVersion.NONE)))
+                .isEqualTo(ApplicationVersion.NONE);
+        assertThat(StoredContext.writer("\nversion=\u0007")).isEqualTo(ApplicationVersion.NONE);
     }
 
     private static Map<String, String> headersOf(String text) {

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,6 +29,7 @@ import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.TaskResultException;
+import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskCodec;
@@ -88,7 +90,7 @@ final class TestTasks {
                 .when(attempts)
                 .stopForDepartedCaller(any());
         TaskRegistry registry = new TaskRegistry(definitions.length == 0 ? List.of(ECHO) : List.of(definitions));
-        receiver = new TaskReceiver(() -> registry, new Codec(), executor);
+        receiver = new TaskReceiver(() -> registry, new Codec(), executor, id -> Optional.empty());
     }
 
     static CompletableFuture<Outcome> succeeded(String value) {
@@ -156,7 +158,7 @@ final class TestTasks {
         }
 
         @Override
-        public Object[] readArguments(TaskDefinition task, byte[] json) {
+        public Object[] readArguments(TaskDefinition task, byte[] json, ApplicationVersion caller) {
             return new Object[] {string(json)};
         }
 

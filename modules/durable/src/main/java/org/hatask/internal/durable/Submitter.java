@@ -50,9 +50,9 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
      * @param refusesConflict false to prefer the prepared user and values to different ones of this thread
      */
     Submission fromCurrentThread(CheckedCall call, SubmitOptions options, String prepared, boolean refusesConflict) {
-        return logIfSwallowed(
-                call,
-                () -> new Submission(call, options, completeContext(call.task().name(), prepared, refusesConflict)));
+        String context = logIfSwallowed(call, () -> completeContext(call.task().name(), prepared, refusesConflict));
+        return new Submission(
+                call, options, StoredContext.stamp(context, engine.codec().version()));
     }
 
     private String completeContext(String task, String prepared, boolean refusesConflict) {

@@ -589,7 +589,7 @@ class StepsTest {
             assertThatThrownBy(() -> context.step("type", Thread.class, () -> did("type", null)))
                     .isInstanceOf(IllegalArgumentException.class);
             assertThatThrownBy(() -> step(context, " ")).isInstanceOf(IllegalArgumentException.class);
-            context.saveCheckpoint("x".repeat(1024 * 1024 - 10));
+            context.saveCheckpoint("x".repeat(1024 * 1024 - 50));
             assertThatThrownBy(() -> step(context, "full")).hasMessageContaining("too large");
         });
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -45,8 +46,9 @@ import org.springframework.context.annotation.Profile;
 import org.springframework.core.env.Environment;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.util.ReflectionUtils;
 
-/** Runs the table of the guide "Change a task" with the two versions in the resource folder {@code changed-tasks}. */
+/** Runs the table of the guide "Change a task" with the versions in the resource folder {@code changed-tasks}. */
 @TasksInH2
 @HaClusterTest(nodes = 0, classes = ChangedTasksTest.Application.class)
 @Timeout(300)
@@ -101,7 +103,7 @@ class ChangedTasksTest {
     void storedTasksSurviveEveryChangeOfTheGuide(HaTestCluster cluster) throws IOException {
         compile("old");
         compile("new");
-        HaTestNode old = cluster.add("old", "shop.version=old");
+        HaTestNode old = cluster.add("old", "shop.version=old", "spring.application.version=1.0");
         List<String> checkpoints = storeTasks(old);
         HaTestNode updated = startNewVersionBeside(old, cluster);
 
@@ -139,7 +141,8 @@ class ChangedTasksTest {
         operator.command("durable", "restart", "id=" + checkpoints.get(1));
         awaitLog("checkpoint null");
 
-        cluster.add("migrating", "shop.version=new", "spring.profiles.active=migration");
+        cluster.add(
+                "migrating", "shop.version=new", "spring.application.version=2.0", "spring.profiles.active=migration");
         eventually(() -> assertThat(LOG).containsSubsequence("newName 1999", "newName 2000"));
         awaitLog(
                 "newName 1999",
@@ -154,6 +157,64 @@ class ChangedTasksTest {
                 "scheduled Price[amount=8]");
         assertThat(Operator.read(updated.context(), "durable").get("unrunnable"))
                 .isEmpty();
+    }
+
+    @Test
+    void onlyAHigherVersionDropsAFieldThatItLacks(HaTestCluster cluster) throws IOException {
+        compile("with-field");
+        compile("without-field");
+        String[] withField = {"shop.version=with-field", "spring.application.version=2.0"};
+        cluster.add("first", "shop.version=without-field", "spring.application.version=1.0");
+        HaTestNode second = cluster.add("second", withField);
+        assertThat(quotes(second)).containsOnly("Refund[order=a, cents=100]");
+
+        cluster.stop("first");
+        List<String> paused = List.of("shop.refund", "shop.scheduled", "shop.handler");
+        List<String> failed = storeTasksWithField(second, paused);
+        cluster.stop("second");
+        HaTestNode rolledBack =
+                cluster.add("rolled-back", "shop.version=without-field", "spring.application.version=1.0");
+        paused.forEach(TaskOperator.at(rolledBack)::resume);
+        failed.forEach(TaskOperator.at(rolledBack)::retry);
+        awaitLog("refund whole");
+        eventually(() -> assertThat(Operator.read(rolledBack.context(), "durable")
+                        .get("unrunnable")
+                        .findValuesAsText("task"))
+                .containsExactly("shop.checkpoint", "shop.handler", "shop.refund", "shop.scheduled", "shop.step"));
+        assertThat(LOG).isEmpty();
+
+        cluster.add("third", "shop.version=without-field", "spring.application.version=3.0");
+        awaitLog("refund a", "scheduled a", "checkpoint a", "step a", "handler [Refund[order=a]]");
+        HaTestNode caller = cluster.add("caller", withField[0], withField[1], "ha.node.accepts-tasks=false");
+        assertThat(quotes(caller)).containsOnly("Refund[order=a]");
+    }
+
+    private static List<String> quotes(HaTestNode caller) {
+        Object shop = caller.context().getBean("shop");
+        Object refund = ReflectionTestUtils.invokeMethod(shop, "partial");
+        Method quote = ReflectionUtils.findMethod(shop.getClass(), "quote", refund.getClass());
+        return Stream.generate(() -> (String) ReflectionUtils.invokeMethod(quote, shop, refund))
+                .limit(24)
+                .toList();
+    }
+
+    /** Returns the ids of the failed tasks that have saved the field. */
+    private static List<String> storeTasksWithField(HaTestNode node, List<String> paused) {
+        HaTasks tasks = node.bean(HaTasks.class);
+        Object shop = node.context().getBean("shop");
+        paused.forEach(node.bean(TaskManager.class).commands()::pause);
+        ReflectionTestUtils.invokeMethod(shop, "submit", node.bean(HaSchedules.class));
+        TaskOperator.at(node).command("schedules", "run", "task=shop.scheduled", "id=daily");
+        tasks.prepare("shop.charge", ReflectionTestUtils.<Object>invokeMethod(shop, "partial"))
+                .submit();
+        List<String> ids = Stream.of("shop.checkpoint", "shop.step")
+                .map(name -> tasks.prepare(name).submit().id())
+                .toList();
+        eventually(() ->
+                assertThat(ids).allMatch(id -> tasks.find(id).orElseThrow().state() == TaskState.FAILED));
+        eventually(() -> assertThat(node.bean(TaskManager.class).reads().dueCounts())
+                .containsKeys("shop.handler", "shop.scheduled"));
+        return ids;
     }
 
     /** Stores the values of the old version, and returns the ids of the failed tasks that have a checkpoint. */
@@ -179,13 +240,16 @@ class ChangedTasksTest {
 
     private static HaTestNode startNewVersionBeside(HaTestNode old, HaTestCluster cluster) {
         ReflectionTestUtils.invokeMethod(
-                cluster.add("canary", "shop.version=new").context().getBean("shop"), "submit");
+                cluster.add("canary", "shop.version=new", "spring.application.version=2.0")
+                        .context()
+                        .getBean("shop"),
+                "submit");
         // The stop makes the old node claim the new values first.
         cluster.stop("canary");
         TaskOperator.at(old).resume("shop.ship");
         eventually(() -> assertThat(old.bean(TaskManager.class).reads().unrunnable())
                 .anyMatch(tasks -> tasks.task().equals("shop.ship")));
-        HaTestNode updated = cluster.add("new", "shop.version=new");
+        HaTestNode updated = cluster.add("new", "shop.version=new", "spring.application.version=2.0");
         eventually(() -> assertThat(LOG)
                 .isEqualTo(IntStream.range(0, 9).mapToObj(i -> "ship " + i).toList()));
         LOG.clear();

@@ -177,7 +177,8 @@ public final class ThrowableShape extends Shape {
                 }
             }
         }
-        StateField.readAll(in, fields, (index, value) -> fields.get(index).set(error, value));
+        StateField.readAll(
+                in, type(), fields, (index, value) -> fields.get(index).set(error, value));
         in.closeObject(number);
         return error;
     }

@@ -91,6 +91,10 @@ public final class StateField {
         return field.getDeclaringClass();
     }
 
+    public Field field() {
+        return field;
+    }
+
     ValuePosition position() {
         return position;
     }
@@ -101,11 +105,14 @@ public final class StateField {
         return positions;
     }
 
-    /** Writes all fields that the writer does not omit. */
+    /** Writes the fields. An omitted field is written as null, because a missing field would get its initial value. */
     public static void writeAll(StateWriter out, List<StateField> fields, Object owner) throws IOException {
         for (StateField field : fields) {
             if (!out.omits(field)) {
                 field.write(out, owner);
+            } else if (!(owner instanceof Throwable) && !field.field.getType().isPrimitive()) {
+                out.json().writeFieldName(field.name);
+                out.json().writeNull();
             }
         }
     }
@@ -154,14 +161,18 @@ public final class StateField {
     }
 
     /**
-     * Reads the members up to the end of the JSON object. Skips unknown members, which another version of the
+     * Reads the members up to the end of the JSON object. Skips and records unknown members, which another version of the
      * application may have written. Throws if a value is skipped while a field gets none, because that field may have been renamed.
+     *
+     * @param owner the class of the object
+     * @return the indexes of the fields that the writer's version of the class did not have
      */
-    public static void readAll(StateReader in, List<StateField> fields, FieldValueConsumer consumer)
+    public static BitSet readAll(StateReader in, Class<?> owner, List<StateField> fields, FieldValueConsumer consumer)
             throws IOException {
         JsonParser json = in.json();
         int expected = 0;
-        BitSet stored = new BitSet();
+        BitSet missing = new BitSet();
+        missing.set(0, fields.size());
         boolean hasSkippedValue = false;
         for (JsonToken token = json.currentToken(); token != JsonToken.END_OBJECT; token = json.nextToken()) {
             int index = find(fields, json.currentName(), expected);
@@ -169,18 +180,19 @@ public final class StateField {
             if (index < 0) {
                 if (!json.hasToken(JsonToken.VALUE_NULL)) {
                     hasSkippedValue = true;
-                    in.recordDropped(json.currentName());
+                    in.recordUnknown(owner);
                 }
                 in.skip();
             } else {
                 consumer.accept(index, fields.get(index).read(in));
                 expected = index + 1;
-                stored.set(index);
+                missing.clear(index);
             }
         }
-        for (int i = stored.nextClearBit(0); i < fields.size(); i = stored.nextClearBit(i + 1)) {
+        for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
             // The writer may omit the fields of a library's exception, and they differ between versions of the library.
             if (in.isLibraryData(fields.get(i).declaringClass())) {
+                missing.clear(i);
                 continue;
             }
             in.recordMissing(fields.get(i).name());
@@ -189,6 +201,7 @@ public final class StateField {
                         .prependPath(fields.get(i).name());
             }
         }
+        return missing;
     }
 
     /**

@@ -75,7 +75,7 @@ public final class StateReader {
 
     private final Set<Integer> rereadNumbers = new HashSet<>();
 
-    private final Set<String> droppedNames = new HashSet<>();
+    private final List<UnknownField> unknownFields = new ArrayList<>();
     private final Set<String> missingNames = new HashSet<>();
 
     /** The numbers of the open objects. An object is open if it exists but its fields are still being read. */
@@ -444,9 +444,19 @@ public final class StateReader {
 
     // Unknown fields
 
-    /** Records a stored field that has a value, but is not declared. */
-    public void recordDropped(String name) {
-        droppedNames.add(name);
+    /** Records that the value at the current token belongs to a field that the class lacks. */
+    void recordUnknown(Class<?> owner) throws IOException {
+        boolean isScalar = json.currentToken().isScalarValue();
+        unknownFields.add(new UnknownField(
+                owner,
+                json.currentName(),
+                isScalar ? 0 : structureCount,
+                isScalar && UnknownField.isEmptyScalar(json.getText())));
+    }
+
+    /** Returns the unknown fields so far. A shape that parses its own format adds to this list. */
+    public List<UnknownField> unknownFields() {
+        return unknownFields;
     }
 
     /** Records a declared field or parameter that was not stored. */
@@ -455,9 +465,10 @@ public final class StateReader {
     }
 
     public void requireNoMovedField() throws ValueCodecException {
-        for (String name : missingNames) {
-            if (droppedNames.contains(name)) {
-                throw new ValueCodecException(name + " is missing, while a field of that name would be lost elsewhere");
+        for (UnknownField field : unknownFields) {
+            if (missingNames.contains(field.name())) {
+                throw new ValueCodecException(
+                        field.name() + " is missing, while a field of that name would be lost elsewhere");
             }
         }
     }

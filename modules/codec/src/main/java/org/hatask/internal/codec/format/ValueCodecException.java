@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If the failed part is inside an exception that is being serialized, this class also records the fields that
  * {@link ExceptionWritePlan} can omit.
  */
-public final class ValueCodecException extends IOException {
+public class ValueCodecException extends IOException {
 
     private final String reason;
     private String path = "";

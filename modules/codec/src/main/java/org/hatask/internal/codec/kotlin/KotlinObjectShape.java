@@ -70,7 +70,7 @@ public final class KotlinObjectShape extends Shape {
         }
         in.register(number, object);
         // Skips all members. In another version of the application, the object may be a class with fields.
-        StateField.readAll(in, List.of(), (index, value) -> {});
+        StateField.readAll(in, type(), List.of(), (index, value) -> {});
         return object;
     }
 }

@@ -11,14 +11,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.hatask.internal.attempt.ApplicationVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds everything from which a later attempt of a task continues: the saved value, the finished steps, and the children that they cover.
  * The value and the results stay serialized. Immutable.
  *
- * <p>Without steps, the stored text is the value itself. With steps, it is
- * <code>{"steps":{"charge":[…],"mail":[]},"value":[…],"gaps":[[0,2]],"resets":[1,3]}</code>.
+ * <p>The stored text is <code>{"steps":{"charge":[…],"mail":[]},"value":[…],"valueVersion":"2.4","stepVersions":{"charge":"2.3"},
+ * "gaps":[[0,2]],"resets":[1,3]}</code>. The versions are those of the application that has written the value or the step. A step without
+ * an entry has the version of the step before it. Format 1 has no versions, and stores a value without steps as the whole text.
  *
  * <p>A new step <em>resets</em> the failures of its task. The checkpoint holds the number of resets and the attempt of the last one, so
  * that a reset commits together with its step.
@@ -47,8 +49,9 @@ public final class Checkpoint {
      * @param step the name of the step; null to save the value
      * @param json the value, or the result of the step
      * @param children the children that a later attempt does not submit again because of this change
+     * @param writer the version of the application on this node
      */
-    public record Change(@Nullable String step, String json, Range children) {
+    public record Change(@Nullable String step, String json, Range children, ApplicationVersion writer) {
 
         public boolean savesValue() {
             return step == null;
@@ -63,7 +66,12 @@ public final class Checkpoint {
     /** The children that were submitted between steps. A later attempt submits them again. */
     private final List<Range> gaps = new ArrayList<>();
 
+    /** Has an entry only for a step whose writer differs from that of the step before it. */
+    private final Map<String, ApplicationVersion> stepWriters = new LinkedHashMap<>();
+
+    private @Nullable ApplicationVersion lastStepWriter;
     private @Nullable String value;
+    private @Nullable ApplicationVersion valueWriter;
 
     private int children;
     private int resets;
@@ -79,7 +87,10 @@ public final class Checkpoint {
         steps.putAll(other.steps);
         stepsJson.append(other.stepsJson);
         gaps.addAll(other.gaps);
+        stepWriters.putAll(other.stepWriters);
+        lastStepWriter = other.lastStepWriter;
         value = other.value;
+        valueWriter = other.valueWriter;
         children = other.children;
         resets = other.resets;
         attemptOfLastReset = other.attemptOfLastReset;
@@ -117,6 +128,12 @@ public final class Checkpoint {
                         }
                     }
                     case "value" -> value = skipArray(json, text);
+                    case "valueVersion" -> valueWriter = readVersion(json);
+                    case "stepVersions" -> {
+                        while (!json.nextValue().isStructEnd()) {
+                            addStepWriter(String.valueOf(json.currentName()), readVersion(json));
+                        }
+                    }
                     case "gaps" -> {
                         while (json.nextToken() == JsonToken.START_ARRAY) {
                             gaps.add(new Range(json.nextIntValue(0), json.nextIntValue(0)));
@@ -132,6 +149,13 @@ public final class Checkpoint {
                 }
             }
         }
+    }
+
+    private static ApplicationVersion readVersion(JsonParser json) throws IOException {
+        if (!json.hasToken(JsonToken.VALUE_STRING)) {
+            throw new IOException("Not a version");
+        }
+        return ApplicationVersion.of(json.getText());
     }
 
     /** Returns the text of the array at which the parser stands. */
@@ -157,8 +181,10 @@ public final class Checkpoint {
     private void apply(Change change, TaskRecord task) {
         if (change.step() == null) {
             value = change.json();
+            valueWriter = change.writer();
         } else {
             addStep(change.step(), change.json());
+            addStepWriter(change.step(), change.writer());
             if (task.failures() > 0 && task.attempt() != attemptOfLastReset && resets < MAX_RESETS) {
                 resets++;
                 attemptOfLastReset = task.attempt();
@@ -174,6 +200,13 @@ public final class Checkpoint {
                 .append(':')
                 .append(result);
         steps.put(name, result);
+    }
+
+    private void addStepWriter(String step, ApplicationVersion writer) {
+        if (!writer.equals(lastStepWriter)) {
+            stepWriters.put(step, writer);
+            lastStepWriter = writer;
+        }
     }
 
     private void cover(Range range) {
@@ -201,6 +234,23 @@ public final class Checkpoint {
         return value;
     }
 
+    /** Returns the version that has written the value, or null if that was not stored. */
+    public @Nullable ApplicationVersion valueWriter() {
+        return valueWriter;
+    }
+
+    /** Returns the version that has written the result of a finished step, or null if that was not stored. */
+    public @Nullable ApplicationVersion writerOf(String step) {
+        ApplicationVersion writer = null;
+        for (String name : steps.keySet()) {
+            writer = stepWriters.getOrDefault(name, writer);
+            if (name.equals(step)) {
+                break;
+            }
+        }
+        return writer;
+    }
+
     /** Returns the serialized results by the name of the step, in the order in which the steps were stored. */
     public Map<String, String> steps() {
         return Collections.unmodifiableMap(steps);
@@ -218,13 +268,16 @@ public final class Checkpoint {
 
     /** Returns the text to store. */
     public String text() {
-        if (steps.isEmpty() && value != null) {
-            return value;
-        }
+        String versions = stepWriters.entrySet().stream()
+                .map(entry -> TaskJson.toJson(entry.getKey()) + ":\""
+                        + entry.getValue().number() + "\"")
+                .collect(Collectors.joining(","));
         String ranges = gaps.stream()
                 .map(gap -> "[" + gap.from() + "," + gap.to() + "]")
                 .collect(Collectors.joining(","));
         return START + stepsJson + "}" + (value == null ? "" : ",\"value\":" + value)
+                + (valueWriter == null ? "" : ",\"valueVersion\":\"" + valueWriter.number() + "\"")
+                + (stepWriters.isEmpty() ? "" : ",\"stepVersions\":{" + versions + "}")
                 + (gaps.isEmpty() ? "" : ",\"gaps\":[" + ranges + "]")
                 + (resets == 0 ? "" : ",\"resets\":[" + resets + "," + attemptOfLastReset + "]") + "}";
     }

@@ -3,16 +3,14 @@ package org.hatask.internal.durable.schedule;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.jspecify.annotations.Nullable;
@@ -37,10 +35,6 @@ public record Declarations(List<Declaration> all) {
 
     /** Limits the declarations and their nodes together, because comparing declarations takes quadratic time. */
     private static final int MAX_ENTRIES = 10_000;
-
-    /** Matches {@code 7}, {@code v1.2} and {@code 1.2.3-SNAPSHOT}, but no Git hash. */
-    private static final Pattern VERSION =
-            Pattern.compile("[vV]?(?:(\\d{1,6})|(\\d{1,18}(?:\\.\\d{1,18})+)(?:[-+.].*)?)");
 
     /**
      * The declaration of one version of the application.
@@ -147,20 +141,6 @@ public record Declarations(List<Declaration> all) {
     }
 
     private static boolean isHigher(@Nullable String version, @Nullable String other) {
-        long[] first = parseVersion(version);
-        long[] second = parseVersion(other);
-        int length = Math.max(first.length, second.length);
-        return first.length > 0
-                && second.length > 0
-                && Arrays.compare(Arrays.copyOf(first, length), Arrays.copyOf(second, length)) > 0;
-    }
-
-    private static long[] parseVersion(@Nullable String version) {
-        Matcher matcher = VERSION.matcher(Objects.requireNonNullElse(version, ""));
-        if (!matcher.matches()) {
-            return new long[0];
-        }
-        String digits = matcher.group(1) != null ? matcher.group(1) : matcher.group(2);
-        return Stream.of(digits.split("\\.")).mapToLong(Long::parseLong).toArray();
+        return ApplicationVersion.of(version).isHigherThan(ApplicationVersion.of(other));
     }
 }

@@ -33,6 +33,7 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.schedule.ScheduleStore.Change;
 import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.durable.transaction.Transaction;
+import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.value.ScheduleValue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,7 +83,8 @@ public final class Schedules {
 
     /** Returns the {@link RunTemplate#context} for a put by the current thread. */
     public String captureContext(TaskDefinition task) {
-        return node.callerContext().captureValues(task.name());
+        return StoredContext.stamp(
+                node.callerContext().captureValues(task.name()), node.codec().version());
     }
 
     /**

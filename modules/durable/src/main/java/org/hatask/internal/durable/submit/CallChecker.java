@@ -11,6 +11,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.intercept.CallCapture;
 import org.hatask.internal.intercept.SubmissionCheck;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +71,7 @@ public record CallChecker(Supplier<TaskRegistry> registry, TaskCodec codec, Subm
     public CheckedCall checkStoredCall(TaskRecord stored) {
         TaskDefinition task = registry.get().find(stored.task()).orElseThrow();
         try {
-            codec.readStoredArguments(task, stored.arguments());
+            codec.readStoredArguments(task, stored.arguments(), StoredContext.writer(stored.context()));
         } catch (CodecException e) {
             throw new IllegalStateException("The task is unreadable on this node. " + e.getMessage(), e);
         }
@@ -127,7 +128,7 @@ public record CallChecker(Supplier<TaskRegistry> registry, TaskCodec codec, Subm
     private String serializeArguments(TaskDefinition task, @Nullable Object[] arguments) {
         String json = new String(codec.writeArguments(task, arguments), StandardCharsets.UTF_8);
         try {
-            codec.readStoredArguments(task, json);
+            codec.readStoredArguments(task, json, codec.version());
         } catch (CodecException e) {
             throw new TaskArgumentException(String.valueOf(e.getMessage()), task.name(), e);
         }

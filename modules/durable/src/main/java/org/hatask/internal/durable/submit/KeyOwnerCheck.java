@@ -67,7 +67,7 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
         }
         TaskDefinition task = submission.call().task();
         boolean returnsValue = returnsValue(task);
-        if (!returnsValue && areEqual(task, duplicate.arguments(), ownerArguments.get())) {
+        if (!returnsValue && areEqual(task, duplicate.arguments(), ownerArguments.get(), ownerContext)) {
             return Optional.empty();
         }
         // The message may reach the later user, so it tells nothing about the earlier one.
@@ -93,13 +93,14 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
     }
 
     /** Equal arguments can have different texts: an older version may have written the owner's, and a set has no fixed order. */
-    private boolean areEqual(TaskDefinition task, String arguments, String ownerArguments) {
+    private boolean areEqual(TaskDefinition task, String arguments, String ownerArguments, String ownerContext) {
         if (arguments.equals(ownerArguments)) {
             return true;
         }
         try {
-            @Nullable Object[] own = codec.readStoredArguments(task, arguments);
-            @Nullable Object[] owners = codec.readStoredArguments(task, ownerArguments);
+            @Nullable Object[] own = codec.readStoredArguments(task, arguments, codec.version());
+            @Nullable
+            Object[] owners = codec.readStoredArguments(task, ownerArguments, StoredContext.writer(ownerContext));
             byte[] ownText = codec.writeArguments(task, own);
             byte[] ownersText = codec.writeArguments(task, owners);
             if (Arrays.equals(ownText, ownersText)) {

@@ -178,13 +178,15 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
 
     @Override
     public <T> Optional<T> checkpoint(Class<T> type) {
-        String json = transactions.latestCheckpoint().value();
+        Checkpoint latest = transactions.latestCheckpoint();
+        String json = latest.value();
         if (json == null) {
             return Optional.empty();
         }
         claimed.markRecordsState();
         try {
-            return Optional.of(codec.readCheckpoint(claimed.task(), json.getBytes(StandardCharsets.UTF_8), type));
+            return Optional.of(codec.readCheckpoint(
+                    claimed.task(), json.getBytes(StandardCharsets.UTF_8), type, latest.valueWriter()));
         } catch (CodecException e) {
             throw new UnreadableTaskException(e);
         }
@@ -203,7 +205,7 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
         } catch (CodecException e) {
             throw new TaskStoreException(String.valueOf(e.getMessage()), e);
         }
-        requireRoomFor(new Change(null, json, new Checkpoint.Range(0, 0)));
+        requireRoomFor(new Change(null, json, new Checkpoint.Range(0, 0), codec.version()));
         // A task that runs in a loop may have no other way to notice the interrupt.
         if (Thread.currentThread().isInterrupted() && savedAfterInterrupt.getAndSet(true)) {
             throw new TaskStoreException(
@@ -211,7 +213,7 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
                     new InterruptedException());
         }
         claimed.markRecordsState();
-        transactions.save(new Change(null, json, new Checkpoint.Range(0, flushChildren())));
+        transactions.save(new Change(null, json, new Checkpoint.Range(0, flushChildren()), codec.version()));
     }
 
     /** Stores the children so far, and returns the index of the next child. */

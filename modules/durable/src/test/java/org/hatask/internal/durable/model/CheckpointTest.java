@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Set;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.internal.attempt.ApplicationVersion;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests how steps reset the failures of a task that allows two failures, and how an advancing attempt resets the node deaths. */
@@ -21,7 +23,8 @@ class CheckpointTest {
     private void startAttempt(int newSteps) {
         task = task.claimedBy(new Lease("w.1", "n1"), NOW, 0, NodeLoss.RERUN);
         for (int i = 0; i < newSteps; i++) {
-            Checkpoint.Change step = new Checkpoint.Change(task.attempt() + "/" + i, "[]", new Checkpoint.Range(0, 0));
+            Checkpoint.Change step = new Checkpoint.Change(
+                    task.attempt() + "/" + i, "[]", new Checkpoint.Range(0, 0), ApplicationVersion.NONE);
             String text = checkpoint.with(List.of(step), task).text();
             checkpoint = new Checkpoint(new JournalStore.Entry(task, JournalStore.Kind.CHECKPOINT, text, 0));
         }
@@ -56,6 +59,34 @@ class CheckpointTest {
         failAttempt(1);
 
         assertThat(task.avoidance()).isEqualTo(new Avoidance(Set.of("n1"), NOW.plusSeconds(2)));
+    }
+
+    private void save(@Nullable String step, String version) {
+        Checkpoint.Change change =
+                new Checkpoint.Change(step, "[1]", new Checkpoint.Range(0, 0), ApplicationVersion.of(version));
+        load(checkpoint.with(List.of(change), task).text());
+    }
+
+    private void load(String text) {
+        checkpoint = new Checkpoint(new JournalStore.Entry(task, JournalStore.Kind.CHECKPOINT, text, 0));
+    }
+
+    @Test
+    void eachStepAndTheValueKeepTheVersionThatHasWrittenThem() {
+        load("{\"steps\":{\"old\":[]},\"value\":[0]}");
+        save("a", "1.0");
+        save("b", "1.0");
+        assertThat(checkpoint.valueWriter()).isNull();
+        save(null, "2.0");
+        save("c", "");
+        save("d", "1.0");
+
+        assertThat(checkpoint.valueWriter()).hasToString("version 2.0");
+        assertThat(checkpoint.steps().keySet())
+                .map(step -> checkpoint.writerOf(step) == null
+                        ? null
+                        : checkpoint.writerOf(step).number())
+                .containsExactly(null, "1.0", "1.0", "", "1.0");
     }
 
     private void crash(boolean advanced) {

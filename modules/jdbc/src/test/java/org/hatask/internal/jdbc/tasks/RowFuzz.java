@@ -191,9 +191,12 @@ class RowFuzz {
         context.trace().headers();
         CONTEXT.restore(context.values());
         CONTEXT.clear();
-        decode(task.arguments(), json -> Tasks.CODEC.readStoredArguments(TASK, new String(json, UTF_8))[0]);
+        decode(
+                task.arguments(),
+                json -> Tasks.CODEC
+                        .readStoredArguments(TASK, new String(json, UTF_8), StoredContext.writer(task.context()))[0]);
         decode(task.result(), json -> Tasks.CODEC.readStoredResult(TASK, new String(json, UTF_8)));
-        decode(task.result(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class));
+        decode(task.result(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class, Tasks.CODEC.version()));
         decode(
                 task.failure() == null ? null : task.failure().error(),
                 json -> Tasks.CODEC.readError(TASK, json, "n1").error());

@@ -1,0 +1,38 @@
+package org.hatask.internal.codec.format;
+
+import java.util.regex.Pattern;
+
+/**
+ * A field that has a value in the input, but that the reader's version of the class lacks.
+ *
+ * @param owner the class of the object
+ * @param structure the {@linkplain StateReader number} of the value, or 0 if the value is a scalar
+ * @param isEmptyScalar whether the value is zero, false or an empty string
+ */
+public record UnknownField(Class<?> owner, String name, int structure, boolean isEmptyScalar) {
+
+    private static final Pattern EMPTY_SCALAR = Pattern.compile("(?:0(?:\\.0+)?|false|\\x00)?");
+
+    /** Tells which unknown fields a reader may drop. A field that is null is always dropped. */
+    public enum Policy {
+        DROP,
+        /** Drops a field only if it is zero, false or empty. */
+        DROP_IF_EMPTY,
+        REFUSE
+    }
+
+    /** Thrown if an unknown field is the only reason why the input cannot be read. */
+    public static final class RefusedException extends ValueCodecException {
+
+        public RefusedException(UnknownField field) {
+            // The name is untrusted input, and could forge a log line.
+            super((field.name().matches("[\\p{L}\\p{N}_$.]{1,100}") ? "the field " + field.name() : "a field")
+                    + " is not declared in " + field.owner().getName() + " and would be lost");
+        }
+    }
+
+    /** Returns whether the text of a scalar stands for zero, false or nothing. */
+    public static boolean isEmptyScalar(String text) {
+        return EMPTY_SCALAR.matcher(text).matches();
+    }
+}
