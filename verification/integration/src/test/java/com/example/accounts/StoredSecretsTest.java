@@ -181,7 +181,7 @@ class StoredSecretsTest {
     }
 
     @Test
-    void withoutAUserAndATracerNoContextIsStored() {
+    void withoutAUserAndATracerOnlyTheVersionIsStored() {
         String id = node.bean(HaTasks.class)
                 .prepare("child")
                 .startAfter(Duration.ofDays(1))
@@ -190,7 +190,7 @@ class StoredSecretsTest {
 
         assertThat(new JdbcTemplate(node.bean(DataSource.class))
                         .queryForObject("SELECT caller_context FROM ha_task WHERE id = ?", String.class, id))
-                .isNull();
+                .startsWith("\nversion=");
     }
 
     @Test

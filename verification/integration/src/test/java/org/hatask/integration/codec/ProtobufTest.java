@@ -9,6 +9,7 @@ import com.google.protobuf.DescriptorProtos.DescriptorProto.ReservedRange;
 import com.google.protobuf.DescriptorProtos.FeatureSet;
 import com.google.protobuf.DescriptorProtos.UninterpretedOption.NamePart;
 import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.Empty;
 import com.google.protobuf.JavaFeaturesProto;
 import com.google.protobuf.Message;
 import com.google.protobuf.Struct;
@@ -17,6 +18,7 @@ import com.google.protobuf.Value;
 import java.util.List;
 import java.util.Map;
 import org.hatask.internal.codec.StateFormat;
+import org.hatask.internal.codec.format.UnknownField;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -79,6 +81,16 @@ class ProtobufTest {
         assertThat(json).asString(UTF_8).isEqualTo("[{\".protobuf\":[\"EAo=\"]}]");
         assertThat(values(ExtensionRange.class).read(json, null)[0])
                 .isEqualTo(ExtensionRange.newBuilder().setEnd(10).build());
+    }
+
+    @Test
+    void aFieldThatOnlyTheWriterDeclaresIsUnknown() throws Exception {
+        byte[] json = values(ReservedRange.class).write(RANGE);
+
+        assertThatThrownBy(() -> values(Empty.class)
+                        .with(UnknownField.Policy.DROP_IF_EMPTY)
+                        .read(json, null))
+                .hasMessage("a field is not declared in com.google.protobuf.Empty and would be lost");
     }
 
     @Test
