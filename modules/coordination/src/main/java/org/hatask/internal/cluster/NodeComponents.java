@@ -19,9 +19,10 @@ public record NodeComponents(Map<String, String> groups, Set<String> failedGroup
     public static final NodeComponents NONE = new NodeComponents(Map.of(), Set.of());
 
     public NodeComponents {
+        // A stored record may lack these fields.
         // The copies reject nulls, and are sorted so that equal nodes have equal bytes.
-        groups = Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(groups)));
-        failedGroups = Collections.unmodifiableSet(new TreeSet<>(failedGroups));
+        groups = groups == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(groups)));
+        failedGroups = failedGroups == null ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(failedGroups));
     }
 
     public boolean hasFailed(String group) {

@@ -36,10 +36,10 @@ public record NodeMarks(
     public static final NodeMarks NONE = new NodeMarks(false, null, Map.of(), null, false, Map.of(), List.of());
 
     public NodeMarks {
-        // The copy rejects nulls, and is sorted so that equal nodes have equal bytes.
-        failing = Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(failing)));
-        blocking = Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(blocking)));
-        succeeding = List.copyOf(new TreeSet<>(succeeding));
+        // A stored record may lack a map. The copy rejects nulls, and is sorted so that equal nodes have equal bytes.
+        failing = failing == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(failing)));
+        blocking = blocking == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(blocking)));
+        succeeding = succeeding == null ? List.of() : List.copyOf(new TreeSet<>(succeeding));
     }
 
     /** Returns whether the node is marked as failing for this task, or for all tasks. */

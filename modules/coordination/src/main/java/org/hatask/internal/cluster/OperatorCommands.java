@@ -49,8 +49,9 @@ public record OperatorCommands(
     public OperatorCommands {
         drained = Map.copyOf(drained);
         actions = newest(actions);
-        absentSince = Map.copyOf(absentSince);
-        sectionCommands = List.copyOf(sectionCommands);
+        absentSince =
+                Map.copyOf(Objects.requireNonNullElse(absentSince, Map.of())); // A stored record may lack the field.
+        sectionCommands = List.copyOf(Objects.requireNonNullElse(sectionCommands, List.of()));
     }
 
     private static List<OperatorAction> newest(List<OperatorAction> all) {

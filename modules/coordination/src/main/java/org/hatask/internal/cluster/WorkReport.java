@@ -82,8 +82,9 @@ public record WorkReport(
     }
 
     public WorkReport {
-        overdue = firstTasks(overdue);
-        notStopping = firstTasks(notStopping);
+        // A stored record may lack a list.
+        overdue = overdue == null ? List.of() : firstTasks(overdue);
+        notStopping = notStopping == null ? List.of() : firstTasks(notStopping);
     }
 
     private static List<String> firstTasks(List<String> tasks) {
