@@ -36,7 +36,8 @@ public interface CallerContext {
     /**
      * Returns the current thread's values as one line of text, or an empty string if there are none.
      *
-     * @throws org.hatask.HaTaskRejectedException if the values are longer than {@link #MAX_LENGTH}
+     * @throws org.hatask.HaTaskRejectedException if a value of the application cannot be copied, or the values are longer than
+     *     {@link #MAX_LENGTH}
      */
     String capture(String taskName);
 
@@ -82,10 +83,14 @@ public interface CallerContext {
         return Optional.empty();
     }
 
-    /** Sets the captured values on the current thread, before an attempt. The attempt's TaskContext is current. */
+    /**
+     * Sets the captured values on the current thread, before an attempt. The attempt's TaskContext is current.
+     *
+     * @throws org.hatask.HaException if a value of the application cannot be set
+     */
     void restore(String captured);
 
-    /** Works like {@link #restore}, for the result of {@link #captureForStore}. */
+    /** Works like {@link #restore}, for the result of {@link #captureForStore}. A failure handler gets the values that can be set. */
     default void restoreFromStore(TaskDefinition task, String captured) {
         restore(captured);
     }

@@ -117,12 +117,8 @@ public final class UserContext implements CallerContext {
     }
 
     private Optional<UserSummary> loggedInUser(String stored) {
-        int tab = stored.indexOf('\t');
-        if (tab < 0 || !enabled) {
-            return Optional.empty();
-        }
         try {
-            return Optional.of(codec.readSummary("", stored.substring(tab + 1))).filter(UserSummary::hasLoggedIn);
+            return userLineOf(stored).map(line -> codec.readSummary("", line)).filter(UserSummary::hasLoggedIn);
         } catch (HaTaskRejectedException e) {
             return Optional.empty();
         }
@@ -158,12 +154,14 @@ public final class UserContext implements CallerContext {
     @Override
     public void restore(String captured) {
         String task = TaskContext.find().map(TaskContext::task).orElse("unknown");
-        restoreOthers(captured).ifPresent(line -> setUser(codec.read(task, line)));
+        others.restore(valuesOf(captured));
+        userLineOf(captured).ifPresent(line -> setUser(codec.read(task, line)));
     }
 
     @Override
     public void restoreFromStore(TaskDefinition task, String captured) {
-        restoreOthers(captured).ifPresent(line -> setUser(resolve(task, codec.readSummary(task.name(), line))));
+        others.restoreFromStore(task, valuesOf(captured));
+        userLineOf(captured).ifPresent(line -> setUser(resolve(task, codec.readSummary(task.name(), line))));
     }
 
     @Override
@@ -179,12 +177,9 @@ public final class UserContext implements CallerContext {
         }
     }
 
-    /** Restores the other context, and returns the serialized user if there is one to restore. */
-    private Optional<String> restoreOthers(String captured) {
+    /** Returns the serialized user if there is one to restore. */
+    private Optional<String> userLineOf(String captured) {
         int tab = captured.indexOf('\t');
-        if (tab != 0) {
-            others.restore(tab < 0 ? captured : captured.substring(0, tab));
-        }
         return tab >= 0 && enabled ? Optional.of(captured.substring(tab + 1)) : Optional.empty();
     }
 

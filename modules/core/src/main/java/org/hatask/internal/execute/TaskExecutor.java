@@ -359,6 +359,11 @@ public final class TaskExecutor implements AutoCloseable {
         threadState.prepare(runningAttempt);
         @Nullable Object[] decodedArguments;
         try {
+            if (!runningAttempt.isDurable()) {
+                checkContext(
+                        runningAttempt.details().task(),
+                        runningAttempt.details().callerContext());
+            }
             decodedArguments = runningAttempt.readArguments();
         } catch (RuntimeException | Error e) {
             threadState.clear(runningAttempt);
@@ -385,6 +390,22 @@ public final class TaskExecutor implements AutoCloseable {
                 || (runningAttempt.isDurable()
                         && task.signature().parameterTypes().contains(BatchResult.class));
         methodCaller.run(runningAttempt, now, hasNoCaller ? call : argumentChanges.watch(task, decodedArguments, call));
+    }
+
+    /**
+     * Treats a context value that this node cannot deserialize like such an argument, so that another node or version runs the task.
+     *
+     * @throws CodecException if the task needs such a value
+     */
+    public void checkContext(TaskDefinition task, String captured) {
+        String problem = captured.isEmpty()
+                ? null
+                : callerContext.findUnreadable(task, captured).orElse(null);
+        if (problem != null) {
+            throw new CodecException(
+                    "Task " + task + " cannot start, because " + problem + ". Run a version that can read the value",
+                    null);
+        }
     }
 
     private static Outcome badArgumentsRefusal(RunningAttempt runningAttempt, Throwable e) {

@@ -10,7 +10,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.HaTaskRejectedException;
-import org.hatask.TaskContext;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.context.CallerContext;
@@ -136,13 +135,16 @@ public final class PageHelperSupport implements CallerCheck {
             @Override
             public void restore(String captured) {
                 int end = captured.startsWith(PREFIX) ? captured.indexOf(';') : -1;
-                // A page contains SQL for the sort order, so a stored task must not supply one.
-                if (end >= 0 && !TaskContext.find().map(TaskContext::isDurable).orElse(true)) {
+                if (end >= 0) {
                     ReflectionUtils.invokeMethod(setPage, null, read(captured.substring(PREFIX.length(), end)));
                 }
-                if (end + 1 < captured.length()) {
-                    others.restore(captured.substring(end + 1));
-                }
+                others.restore(withoutPage(captured));
+            }
+
+            /** Omits the page, because it contains SQL for the sort order, which a stored task must not supply. */
+            @Override
+            public void restoreFromStore(TaskDefinition task, String captured) {
+                others.restoreFromStore(task, withoutPage(captured));
             }
 
             /** Omits the page, which the task has consumed. */

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.HaException;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
@@ -63,6 +64,8 @@ public final class PropagatedContext implements CallerContext {
             "com.netflix.graphql.",
             "org.apache.logging.");
 
+    private static final int MAX_UNKNOWN_KEYS = 100;
+
     private static final String MDC_KEY = Slf4jThreadLocalAccessor.KEY;
 
     private static final String INVALID = "the caller's context cannot be read: the data is too long or no JSON object";
@@ -70,6 +73,7 @@ public final class PropagatedContext implements CallerContext {
     private final ContextRegistry registry;
     private final StateFormat.Values stateFormat;
     private final Set<String> loggedUnsupportedKeys = ConcurrentHashMap.newKeySet();
+    private final Set<String> loggedUnknownKeys = ConcurrentHashMap.newKeySet();
     private final Set<Object> loggedUnclearedKeys = ConcurrentHashMap.newKeySet();
 
     /** Creates the context with Micrometer's global registry. */
@@ -219,23 +223,37 @@ public final class PropagatedContext implements CallerContext {
                 && PACKAGES_NOT_COPIED.stream().noneMatch(accessor.getClass().getName()::startsWith);
     }
 
-    /** Returns null if the current thread has no value to pass on. */
+    /** Returns null if the current thread has no value to pass on. An exception of the application's accessor reaches the caller. */
     private @Nullable JsonNode serialize(String taskName, ThreadLocalAccessor<?> accessor) {
-        Object value = isCopied(accessor) ? accessor.getValue() : null;
+        String reason;
         try {
+            Object value = isCopied(accessor) ? accessor.getValue() : null;
             return value == null ? null : serialize(value);
         } catch (ValueCodecException e) {
-            String key = keyOf(accessor);
-            if (loggedUnsupportedKeys.add(key + " " + taskName)) {
-                log.warn(
-                        "Task {} runs without the context value '{}': {}. Register an accessor that returns a string, number,"
-                                + " date, locale or a small object of the application's own classes",
-                        taskName,
-                        key,
-                        e.getMessage());
+            reason = e.getMessage();
+        } catch (RuntimeException e) {
+            if (!belongsToFramework(accessor)) {
+                throw e;
             }
-            return null;
+            reason = "its accessor threw " + e.getClass().getName();
         }
+        String value = describe(keyOf(accessor));
+        if (!belongsToFramework(accessor)) {
+            throw new HaTaskRejectedException(
+                    "Task " + taskName + " was not started, because " + value + " cannot be copied: " + reason
+                            + ". Make the value a string, a number or a small object of the application's packages, or"
+                            + " register an accessor that converts it to one.",
+                    taskName,
+                    null);
+        }
+        if (loggedUnsupportedKeys.add(value + " " + taskName)) {
+            log.warn(
+                    "Task {} runs without {}, which belongs to a framework: {}. If the task needs its data, pass that as an argument",
+                    taskName,
+                    value,
+                    reason);
+        }
+        return null;
     }
 
     private JsonNode serialize(Object value) throws ValueCodecException {
@@ -272,34 +290,52 @@ public final class PropagatedContext implements CallerContext {
 
     @Override
     public void restore(String captured) {
-        if (captured.length() > MAX_LENGTH) {
-            log.warn(
-                    "The caller's context is longer than {} characters; the task runs without it."
-                            + " The context holds the propagated thread-local values. Check whether the stored task was modified",
-                    MAX_LENGTH);
+        restore(captured, true);
+    }
+
+    @Override
+    public void restoreFromStore(TaskDefinition task, String captured) {
+        restore(captured, !CallerContext.isFailureHandler(task));
+    }
+
+    /** @param required whether to throw if a value of the application cannot be set */
+    private void restore(String captured, boolean required) {
+        if (captured.isEmpty()) {
             return;
         }
-        JsonNode values;
-        try {
-            values = JSON.readTree(captured);
-        } catch (JsonProcessingException | NumberFormatException e) {
+        ObjectNode values = parse(captured);
+        if (values == null) {
+            if (required) {
+                throw new HaException("The task was not executed, because " + INVALID + ".");
+            }
             log.warn(
-                    "The caller's context is not valid JSON; the task runs without it."
-                            + " The context holds the propagated thread-local values. Check whether the stored task was modified");
+                    "A failure handler runs without context values, because {}. Check whether the stored task was modified",
+                    INVALID);
             return;
         }
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            JsonNode value = values.get(String.valueOf(accessor.key()));
+            JsonNode value = values.remove(keyOf(accessor));
             if (value != null && isCopied(accessor)) {
-                set(accessor, value);
+                set(accessor, value, required);
             }
+        }
+        values.fieldNames().forEachRemaining(this::warnOfMissingAccessor);
+    }
+
+    /** Only warns, because the tasks would otherwise wait for ever after a release has removed an accessor. */
+    private void warnOfMissingAccessor(String key) {
+        if (loggedUnknownKeys.size() < MAX_UNKNOWN_KEYS && loggedUnknownKeys.add(key)) {
+            log.warn(
+                    "Tasks run without {} of their callers, because this node has no accessor with that key."
+                            + " If they need the value, register its ThreadLocalAccessor on all nodes. This is logged once",
+                    describe(key));
         }
     }
 
     @Override
     public Runnable captureForCallbacks(@Nullable String captured) {
         String values = captured != null ? captured : captureWithoutCall();
-        return values.isEmpty() ? () -> {} : () -> restore(values);
+        return values.isEmpty() ? () -> {} : () -> restore(values, false);
     }
 
     /** Throws nothing, because the caller only waits for a result, and may attach no callback at all. */
@@ -339,16 +375,18 @@ public final class PropagatedContext implements CallerContext {
     }
 
     @SuppressWarnings("unchecked")
-    private <V> void set(ThreadLocalAccessor<V> accessor, JsonNode json) {
+    private <V> void set(ThreadLocalAccessor<V> accessor, JsonNode json, boolean required) {
         try {
             accessor.setValue((V) deserialize(json));
         } catch (ValueCodecException | RuntimeException e) {
-            // Log only the type of the exception, because its message could contain the value.
-            log.warn(
-                    "The caller's context value '{}' cannot be restored ({}); the task or callback runs without it."
-                            + " Check that its ThreadLocalAccessor uses the same type on all nodes",
-                    accessor.key(),
-                    e.getClass().getName());
+            // Name only the type of the exception, because its message could contain the value.
+            String problem = describe(keyOf(accessor)) + " cannot be set ("
+                    + e.getClass().getName() + ")";
+            String remedy = "Check that its ThreadLocalAccessor accepts the value, and uses the same type on all nodes";
+            if (required && !belongsToFramework(accessor)) {
+                throw new HaException("The task was not executed, because " + problem + ". " + remedy + ".", e);
+            }
+            log.warn("A task or the completion of a future continues although {}. {}", problem, remedy);
         }
     }
 }

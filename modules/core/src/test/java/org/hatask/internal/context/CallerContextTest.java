@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.hatask.Delivery;
 import org.hatask.FailedTask;
+import org.hatask.HaException;
 import org.hatask.HaTask;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.definition.TaskDefinition;
@@ -181,6 +182,35 @@ class CallerContextTest {
                 .startsWith("the context value 'tenant' cannot be read: ")
                 .contains(Tenant.class.getName());
         assertThat(context.findUnreadable(WORK, "no JSON")).isPresent();
+    }
+
+    @Test
+    void anAccessorThatThrowsFailsATaskButNotAFailureHandler() {
+        REGION.set("north");
+        String captured = stored("ann", "ash");
+        RuntimeException unknown = new IllegalArgumentException("unknown tenant");
+        registry.registerThreadLocalAccessor(
+                "tenant",
+                TENANT::get,
+                tenant -> {
+                    throw unknown;
+                },
+                TENANT::remove);
+
+        assertThatExceptionOfType(HaException.class)
+                .isThrownBy(() -> context.restoreFromStore(WORK, captured))
+                .withMessageContaining("'tenant'")
+                .withCause(unknown);
+        context.clear();
+        context.restoreFromStore(HANDLER, captured);
+        assertThat(describeThread()).isEqualTo("ann of null in north for null");
+    }
+
+    @Test
+    void aKeyWithoutAnAccessorDoesNotStopATask() {
+        context.restoreFromStore(WORK, "{\"removed\":\"x\",\"tenant\":\"ash\"}");
+
+        assertThat(TENANT.get()).isEqualTo("ash");
     }
 
     @Test

@@ -13,11 +13,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.hatask.HaException;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.context.CallerContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.context.i18n.LocaleContextHolder;
+import org.springframework.context.i18n.LocaleContextThreadLocalAccessor;
+import org.springframework.util.StopWatch;
 
 class PropagatedContextTest {
 
@@ -72,10 +76,24 @@ class PropagatedContextTest {
     }
 
     @Test
-    void aValueThatCannotBeCopiedIsNotPropagated() {
-        value.set(Thread.currentThread());
+    void aValueThatCannotBeCopiedRejectsTheCall() {
+        value.set(new StopWatch());
 
-        assertThat(context.capture("task")).isEmpty();
+        assertThatExceptionOfType(HaTaskRejectedException.class)
+                .isThrownBy(() -> context.capture("task"))
+                .withMessageContainingAll("context value 'value'", "StopWatch", "@AutoConfigurationPackage");
+    }
+
+    @Test
+    void aValueOfAFrameworkThatCannotBeCopiedIsOmitted() {
+        registry.registerThreadLocalAccessor(new LocaleContextThreadLocalAccessor());
+        value.set("ash");
+        LocaleContextHolder.setLocale(Locale.GERMANY);
+        try {
+            assertThat(context.capture("task")).isEqualTo("{\"value\":\"ash\"}");
+        } finally {
+            LocaleContextHolder.resetLocaleContext();
+        }
     }
 
     @Test
@@ -89,12 +107,11 @@ class PropagatedContextTest {
     }
 
     @Test
-    void unreadableValuesAreOmitted() {
-        context.restore("{\"value\":{\"number\":1}}");
-        context.restore("{\"value\":[]}");
-        context.restore("""
-                {"value":["[{\\".type\\":\\"org.springframework.util.StopWatch\\"}]"]}""");
-        context.restore("no JSON");
+    void anUnreadableValueIsNotOmitted() {
+        for (String captured : List.of("{\"value\":{\"number\":1}}", "{\"value\":[]}", """
+                {"value":["[{\\".type\\":\\"org.springframework.util.StopWatch\\"}]"]}""", "no JSON")) {
+            assertThatExceptionOfType(HaException.class).isThrownBy(() -> context.restore(captured));
+        }
 
         assertThat(value.get()).isNull();
     }

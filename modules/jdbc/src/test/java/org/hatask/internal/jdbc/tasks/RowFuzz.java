@@ -189,7 +189,9 @@ class RowFuzz {
         transitions(task.state()).forEach(transition -> transition.apply(task).view());
         StoredContext context = StoredContext.parse(task.context());
         context.trace().headers();
-        CONTEXT.restore(context.values());
+        if (CONTEXT.findUnreadable(TASK, context.values()).isEmpty()) {
+            CONTEXT.restoreFromStore(TASK, context.values());
+        }
         CONTEXT.clear();
         decode(
                 task.arguments(),
