@@ -119,12 +119,22 @@ public interface CallerContext {
     }
 
     /**
-     * Returns an action that gives its thread the current thread's user and a copy of its values. Callbacks on a future run after it.
+     * Returns an action that gives its thread the current thread's user and a copy of its values. A call's future completes after it.
      *
      * @param captured the result of {@link #capture} or {@link #captureForStore} on this thread; null to serialize the values now
      */
-    default Runnable captureForCallbacks(@Nullable String captured) {
+    default Runnable captureForCompletion(@Nullable String captured) {
         return () -> {};
+    }
+
+    /**
+     * Captures the current thread's user and a copy of its values, for a callback that the thread is attaching.
+     *
+     * @param hasUser whether an enclosing context has found a user, so that the absence of values must be passed on too
+     * @return null if the thread has neither a user nor a value other than the MDC
+     */
+    default @Nullable CallbackContext captureForCallback(boolean hasUser) {
+        return null;
     }
 
     /** Returns the current thread's values that reactive code expects in the Reactor context. */

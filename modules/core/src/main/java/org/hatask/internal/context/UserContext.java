@@ -243,13 +243,48 @@ public final class UserContext implements CallerContext {
 
     /** Passes on the user itself and not a copy, because the callback is the caller's own code. */
     @Override
-    public Runnable captureForCallbacks(@Nullable String captured) {
+    public Runnable captureForCompletion(@Nullable String captured) {
         Authentication user = callingUser();
-        Runnable restoreOthers = others.captureForCallbacks(captured == null ? null : valuesOf(captured));
+        Runnable restoreOthers = others.captureForCompletion(captured == null ? null : valuesOf(captured));
         return () -> {
             setUser(user);
             restoreOthers.run();
         };
+    }
+
+    @Override
+    public @Nullable CallbackContext captureForCallback(boolean hasUser) {
+        Authentication user = currentUser();
+        CallbackContext values = others.captureForCallback(user != null);
+        if (values == null) {
+            return user == null ? null : callback -> runAs(user, () -> callback.accept(null));
+        }
+        // The user comes last, because an accessor of the application may also manage the security context.
+        return enabled ? callback -> values.run(failure -> runAs(user, () -> callback.accept(failure))) : values;
+    }
+
+    private void runAs(@Nullable Authentication user, Runnable callback) {
+        SecurityContextHolderStrategy shared = SecurityContextHolder.getContextHolderStrategy();
+        SecurityContextHolderStrategy own = strategyBean.get().orElse(shared);
+        runAs(shared, user, own == shared ? callback : () -> runAs(own, user, callback));
+    }
+
+    private static void runAs(SecurityContextHolderStrategy holder, @Nullable Authentication user, Runnable callback) {
+        if (isGlobal(holder)) {
+            callback.run();
+            return;
+        }
+        SecurityContext previous = holder.getContext();
+        setUser(holder, user);
+        try {
+            callback.run();
+        } finally {
+            if (previous.getAuthentication() == null) {
+                holder.clearContext();
+            } else {
+                holder.setContext(previous);
+            }
+        }
     }
 
     @Override

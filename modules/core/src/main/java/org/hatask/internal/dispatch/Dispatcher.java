@@ -35,6 +35,7 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Callbacks;
+import org.hatask.internal.execute.ContextFuture;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.OpenCalls;
 import org.hatask.internal.execute.TaskExecutor;
@@ -186,7 +187,7 @@ public final class Dispatcher implements AutoCloseable {
                 Call pinned = newCall(task, taskId, state, arguments, context, depth);
                 Target target = new PinnedTarget(pinned, member, environment);
                 Execution execution = new Execution(pinned, target, observed.forMember(), environment);
-                AsyncCall part = new AsyncCall(state, snapshot, execution, context);
+                AsyncCall part = new AsyncCall(task, state, snapshot, execution, context);
                 call.add(member, execution, part.result);
                 part.advance();
             }
@@ -388,12 +389,14 @@ public final class Dispatcher implements AutoCloseable {
             ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
             String context = executor.callerContext().capture(task.name());
             TaskCallState state = stateOf(task);
-            call = new AsyncCall(state, snapshot, newExecution(task, state, arguments, context, depth), context);
+            call = new AsyncCall(task, state, snapshot, newExecution(task, state, arguments, context, depth), context);
         } catch (RuntimeException e) {
-            return CompletableFuture.failedFuture(FutureFailures.wrap(e));
+            CompletableFuture<@Nullable Object> refused = new ContextFuture<>(callbacks.forFutureOf(task));
+            refused.completeExceptionally(FutureFailures.wrap(e));
+            return refused;
         }
         Runnable finished = register();
-        call.whenDone(finished);
+        ContextFuture.whenDone(call.result, (value, error) -> finished.run());
         OpenCalls.cancelOnStop(call.result, () -> call.giveUp(Interest.STOPPED));
         call.advance();
         return call.result;
@@ -422,8 +425,15 @@ public final class Dispatcher implements AutoCloseable {
         /** Runs the later actions, the last of which runs the callbacks on the result. */
         private final Executor continuation;
 
+        private final CompletableFuture<@Nullable Object> result;
+
         /** Gives up before it completes. A callback would run after those of the application, which may block. */
-        private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>() {
+        private final class Result extends ContextFuture<@Nullable Object> {
+
+            Result(TaskDefinition task) {
+                super(callbacks.forFutureOf(task));
+            }
+
             @Override
             public boolean complete(@Nullable Object value) {
                 giveUp(Interest.COMPLETED);
@@ -441,7 +451,7 @@ public final class Dispatcher implements AutoCloseable {
                 giveUp(Interest.CANCELLED);
                 return super.cancel(mayInterruptIfRunning);
             }
-        };
+        }
 
         /** The pending attempt or query, which is cancelled together with the call. */
         private volatile @Nullable CompletableFuture<Outcome> pendingOutcome;
@@ -451,19 +461,17 @@ public final class Dispatcher implements AutoCloseable {
 
         private volatile Interest interest = Interest.WAITS;
 
-        AsyncCall(TaskCallState state, ValueCopier.ArgumentSnapshot arguments, Execution execution, String context) {
+        AsyncCall(
+                TaskDefinition task,
+                TaskCallState state,
+                ValueCopier.ArgumentSnapshot arguments,
+                Execution execution,
+                String context) {
             this.state = state;
             this.arguments = arguments;
             this.execution = execution;
+            this.result = new Result(task);
             this.continuation = callbacks.forCurrentCaller(context);
-        }
-
-        /** Avoids {@code whenComplete}, which creates a further exception for each cancelled call of a fan-out. */
-        void whenDone(Runnable action) {
-            result.handle((value, error) -> {
-                action.run();
-                return this;
-            });
         }
 
         void giveUp(Interest how) {

@@ -2,13 +2,16 @@ package org.hatask.internal.execute;
 
 import java.util.concurrent.Executor;
 import org.hatask.internal.attempt.TaskObserver;
+import org.hatask.internal.context.CallbackContext;
 import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.supervision.TraceContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the jobs that complete the futures of calls, and therefore the application's <em>callbacks</em> on these futures. A callback
- * continues the work of the code that made the call, so it gets the context of that code. Its thread is cleared afterwards. Thread-safe.
+ * Runs the jobs that complete the futures of calls, and therefore the application's <em>callbacks</em> on these futures. Such a job gets
+ * the context of the code that made the call, and its thread is cleared afterwards. A {@link ContextFuture} replaces that context for a
+ * callback whose attaching code has one of its own. Thread-safe.
  */
 public final class Callbacks {
 
@@ -35,7 +38,7 @@ public final class Callbacks {
      */
     public Executor forCurrentCaller(@Nullable String captured) {
         int depth = Nesting.depthOfNextCall();
-        Runnable restore = callerContext.captureForCallbacks(captured);
+        Runnable restore = callerContext.captureForCompletion(captured);
         TraceContext trace = TraceContext.current();
         Executor continuation = observer.inCurrentTrace(job -> threads.execute(() -> {
             try {
@@ -50,5 +53,33 @@ public final class Callbacks {
         }));
         // The span of a Java agent is no observation.
         return job -> continuation.execute(trace.wrap(job));
+    }
+
+    /**
+     * Returns the argument for the {@link ContextFuture} of a call. Returns null if the caller gets a {@code Mono} instead of the future:
+     * its subscriber has made the call, and may have its user only in the Reactor context.
+     */
+    public @Nullable Callbacks forFutureOf(TaskDefinition task) {
+        return task.signature().isReactive() || task.signature().isSuspending() ? null : this;
+    }
+
+    /**
+     * Captures the user, the registered values and the trace of the current thread, for a callback that it is attaching. Throws nothing.
+     *
+     * @return null if the thread has neither a user nor a value other than the MDC
+     */
+    @Nullable
+    CallbackContext captureForCallback() {
+        try {
+            CallbackContext context = callerContext.captureForCallback(false);
+            if (context == null) {
+                return null;
+            }
+            TraceContext trace = TraceContext.current();
+            Executor inTrace = observer.inCurrentTrace(Runnable::run);
+            return callback -> context.run(failure -> inTrace.execute(trace.wrap(() -> callback.accept(failure))));
+        } catch (RuntimeException e) {
+            return callback -> callback.accept(e);
+        }
     }
 }

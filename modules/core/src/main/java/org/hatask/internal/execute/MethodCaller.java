@@ -275,26 +275,34 @@ final class MethodCaller {
     private void finishWhenComplete(
             RunningAttempt runningAttempt, long startNanos, CompletableFuture<?> future, MethodResult returned) {
         // Cancelling a plain future does not stop its work, which the next task of a limit would then overlap.
-        if (!runningAttempt.holdsLimit() || future.getClass() != CompletableFuture.class) {
+        // The same holds for a stage that is derived from the future of a direct call.
+        boolean isPlain = future.getClass() == CompletableFuture.class || future.getClass() == ContextFuture.class;
+        if (!runningAttempt.holdsLimit() || !isPlain) {
             runningAttempt.stopState().onStop(() -> cancellations.execute(() -> cancel(runningAttempt, future)));
         }
         // Storing the children blocks, which the thread that completes the future may not allow.
         Executor finisher = runningAttempt.children() == null ? Runnable::run : cancellations;
-        future.whenComplete((value, error) -> finisher.execute(() -> {
-            try {
-                // If the future had already succeeded when the method returned,
-                // a later stop must not replace its result.
-                StopCause stop = returned.ended() ? returned.stop() : runningAttempt.end(error != null);
-                Throwable cause =
-                        error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
-                if (cause != null) {
-                    warnIfCommitted(runningAttempt);
-                }
-                finish(runningAttempt, startNanos, new MethodResult(returned.observed(), value, cause, stop, true));
-            } catch (RuntimeException | Error e) {
-                runningAttempt.recordEngineError(e);
-            }
-        }));
+        ContextFuture.whenDone(
+                future,
+                (value, error) -> finisher.execute(() -> {
+                    try {
+                        // If the future had already succeeded when the method returned,
+                        // a later stop must not replace its result.
+                        StopCause stop = returned.ended() ? returned.stop() : runningAttempt.end(error != null);
+                        Throwable cause = error instanceof CompletionException && error.getCause() != null
+                                ? error.getCause()
+                                : error;
+                        if (cause != null) {
+                            warnIfCommitted(runningAttempt);
+                        }
+                        finish(
+                                runningAttempt,
+                                startNanos,
+                                new MethodResult(returned.observed(), value, cause, stop, true));
+                    } catch (RuntimeException | Error e) {
+                        runningAttempt.recordEngineError(e);
+                    }
+                }));
     }
 
     private void warnIfCommitted(RunningAttempt failed) {

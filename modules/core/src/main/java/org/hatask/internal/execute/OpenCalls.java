@@ -39,10 +39,7 @@ public final class OpenCalls {
             number = count++;
             cancellations.put(number, cancellation);
         }
-        call.handle((value, error) -> {
-            remove(number);
-            return this;
-        });
+        ContextFuture.whenDone(call, (value, error) -> remove(number));
         if (number == 0) {
             attempt.closeOnStop(this::cancelAll);
         }

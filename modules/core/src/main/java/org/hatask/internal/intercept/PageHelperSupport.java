@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
+import org.hatask.internal.context.CallbackContext;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -149,8 +150,13 @@ public final class PageHelperSupport implements CallerCheck {
 
             /** Omits the page, which the task has consumed. */
             @Override
-            public Runnable captureForCallbacks(@Nullable String captured) {
-                return others.captureForCallbacks(captured == null ? null : withoutPage(captured));
+            public Runnable captureForCompletion(@Nullable String captured) {
+                return others.captureForCompletion(captured == null ? null : withoutPage(captured));
+            }
+
+            @Override
+            public @Nullable CallbackContext captureForCallback(boolean hasUser) {
+                return others.captureForCallback(hasUser);
             }
 
             @Override

@@ -23,12 +23,14 @@ import org.hatask.HaException;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
+import org.hatask.internal.context.CallbackContext;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
 
 /**
  * Propagates the thread-locals for which the application has registered an accessor with Micrometer's context
@@ -64,6 +66,12 @@ public final class PropagatedContext implements CallerContext {
             "com.netflix.graphql.",
             "org.apache.logging.");
 
+    /** Applications often register these holders of Spring with accessors of their own. */
+    private static final List<String> FRAMEWORK_TYPES = List.of(
+            "org.springframework.context.i18n.LocaleContext",
+            "org.springframework.security.core.context.SecurityContext",
+            "org.springframework.web.context.request.RequestAttributes");
+
     private static final int MAX_UNKNOWN_KEYS = 100;
 
     private static final String MDC_KEY = Slf4jThreadLocalAccessor.KEY;
@@ -72,6 +80,7 @@ public final class PropagatedContext implements CallerContext {
 
     private final ContextRegistry registry;
     private final StateFormat.Values stateFormat;
+    private final List<Class<?>> frameworkTypes;
     private final Set<String> loggedUnsupportedKeys = ConcurrentHashMap.newKeySet();
     private final Set<String> loggedUnknownKeys = ConcurrentHashMap.newKeySet();
     private final Set<Object> loggedUnclearedKeys = ConcurrentHashMap.newKeySet();
@@ -86,6 +95,10 @@ public final class PropagatedContext implements CallerContext {
         this.stateFormat =
                 new StateFormat(MAX_LENGTH, packages).values(Map.of("value", Object.class), loader, List.of());
         this.registry = registry;
+        this.frameworkTypes = FRAMEWORK_TYPES.stream()
+                .filter(name -> ClassUtils.isPresent(name, loader))
+                .<Class<?>>map(name -> ClassUtils.resolveClassName(name, loader))
+                .toList();
     }
 
     @Override
@@ -214,46 +227,65 @@ public final class PropagatedContext implements CallerContext {
     }
 
     private static boolean belongsToFramework(ThreadLocalAccessor<?> accessor) {
-        return FRAMEWORK_PACKAGES.stream().anyMatch(accessor.getClass().getName()::startsWith);
+        return isIn(FRAMEWORK_PACKAGES, accessor);
+    }
+
+    private static boolean isIn(List<String> packages, ThreadLocalAccessor<?> accessor) {
+        String name = accessor.getClass().getName();
+        for (String prefix : packages) {
+            if (name.startsWith(prefix)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns false for the values that belong to TaskObservations, to UserContext, or to a library's own state. */
     private static boolean isCopied(ThreadLocalAccessor<?> accessor) {
-        return !accessor.key().equals(ObservationThreadLocalAccessor.KEY)
-                && PACKAGES_NOT_COPIED.stream().noneMatch(accessor.getClass().getName()::startsWith);
+        return !accessor.key().equals(ObservationThreadLocalAccessor.KEY) && !isIn(PACKAGES_NOT_COPIED, accessor);
     }
 
     /** Returns null if the current thread has no value to pass on. An exception of the application's accessor reaches the caller. */
     private @Nullable JsonNode serialize(String taskName, ThreadLocalAccessor<?> accessor) {
-        String reason;
+        Object value = read(accessor);
         try {
-            Object value = isCopied(accessor) ? accessor.getValue() : null;
             return value == null ? null : serialize(value);
         } catch (ValueCodecException e) {
-            reason = e.getMessage();
+            String name = describe(keyOf(accessor));
+            if (!isFrameworkState(accessor, value)) {
+                throw new HaTaskRejectedException(
+                        "Task " + taskName + " was not started, because " + name + " cannot be copied: "
+                                + e.getMessage()
+                                + ". Make the value a string, a number or a small object of the application's packages, or"
+                                + " register an accessor that converts it to one.",
+                        taskName,
+                        null);
+            }
+            if (loggedUnsupportedKeys.add(name + " " + taskName)) {
+                log.warn(
+                        "Task {} runs without {}, which belongs to a framework and cannot be copied. If the task needs its"
+                                + " data, pass that as an argument",
+                        taskName,
+                        name);
+            }
+            return null;
+        }
+    }
+
+    private static @Nullable Object read(ThreadLocalAccessor<?> accessor) {
+        try {
+            return isCopied(accessor) ? accessor.getValue() : null;
         } catch (RuntimeException e) {
             if (!belongsToFramework(accessor)) {
                 throw e;
             }
-            reason = "its accessor threw " + e.getClass().getName();
+            log.debug("The accessor of the context value '{}' threw, so its value is omitted", accessor.key(), e);
+            return null;
         }
-        String value = describe(keyOf(accessor));
-        if (!belongsToFramework(accessor)) {
-            throw new HaTaskRejectedException(
-                    "Task " + taskName + " was not started, because " + value + " cannot be copied: " + reason
-                            + ". Make the value a string, a number or a small object of the application's packages, or"
-                            + " register an accessor that converts it to one.",
-                    taskName,
-                    null);
-        }
-        if (loggedUnsupportedKeys.add(value + " " + taskName)) {
-            log.warn(
-                    "Task {} runs without {}, which belongs to a framework: {}. If the task needs its data, pass that as an argument",
-                    taskName,
-                    value,
-                    reason);
-        }
-        return null;
+    }
+
+    private boolean isFrameworkState(ThreadLocalAccessor<?> accessor, @Nullable Object value) {
+        return belongsToFramework(accessor) || frameworkTypes.stream().anyMatch(type -> type.isInstance(value));
     }
 
     private JsonNode serialize(Object value) throws ValueCodecException {
@@ -333,7 +365,7 @@ public final class PropagatedContext implements CallerContext {
     }
 
     @Override
-    public Runnable captureForCallbacks(@Nullable String captured) {
+    public Runnable captureForCompletion(@Nullable String captured) {
         String values = captured != null ? captured : captureWithoutCall();
         return values.isEmpty() ? () -> {} : () -> restore(values, false);
     }
@@ -344,10 +376,50 @@ public final class PropagatedContext implements CallerContext {
             return capture("HaTasks.result");
         } catch (RuntimeException e) {
             log.warn(
-                    "The caller's context cannot be copied, so the callbacks on the future of HaTasks.result(…) run without it."
+                    "The caller's context cannot be copied, so the future of HaTasks.result(…) completes without it."
                             + " Check the registered ThreadLocalAccessors, and the length of their values",
                     e);
             return "";
+        }
+    }
+
+    @Override
+    public @Nullable CallbackContext captureForCallback(boolean hasUser) {
+        if (!hasUser && !hasValueOtherThanMdc()) {
+            return null;
+        }
+        CallbackValues values = new CallbackValues();
+        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+            if (isCopied(accessor)) {
+                values.add(accessor, !belongsToFramework(accessor), () -> copyForCallback(accessor));
+            }
+        }
+        return values;
+    }
+
+    private boolean hasValueOtherThanMdc() {
+        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+            try {
+                Object value = isMdc(accessor) ? null : read(accessor);
+                if (value != null && (!isFrameworkState(accessor, value) || copyForCallback(accessor) != null)) {
+                    return true;
+                }
+            } catch (RuntimeException | Error e) {
+                // The thread may have a value, and the callback must then not run with that of the call.
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Copies the value, because the application may reuse the object for its next tenant. */
+    private @Nullable Object copyForCallback(ThreadLocalAccessor<?> accessor) {
+        Object value = read(accessor);
+        try {
+            return value == null || value instanceof String ? value : deserialize(serialize(value));
+        } catch (ValueCodecException e) {
+            // The callback runs in this process, so the object itself will do. A web request may have ended by then.
+            return isFrameworkState(accessor, value) ? null : value;
         }
     }
 

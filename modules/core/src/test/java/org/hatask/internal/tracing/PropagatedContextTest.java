@@ -87,6 +87,8 @@ class PropagatedContextTest {
     @Test
     void aValueOfAFrameworkThatCannotBeCopiedIsOmitted() {
         registry.registerThreadLocalAccessor(new LocaleContextThreadLocalAccessor());
+        registry.registerThreadLocalAccessor(
+                "own", LocaleContextHolder::getLocaleContext, LocaleContextHolder::setLocaleContext, () -> {});
         value.set("ash");
         LocaleContextHolder.setLocale(Locale.GERMANY);
         try {
