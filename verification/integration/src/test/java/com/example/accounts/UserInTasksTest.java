@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.micrometer.context.ContextRegistry;
 import jakarta.annotation.security.RolesAllowed;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Entity;
@@ -28,6 +29,7 @@ import org.hatask.Delivery;
 import org.hatask.FailedTask;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.Role;
@@ -44,6 +46,7 @@ import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
 import org.hibernate.Hibernate;
 import org.hibernate.collection.spi.PersistentBag;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -70,6 +73,7 @@ import org.springframework.security.core.Authentication;
 import org.springframework.security.core.authority.AuthorityUtils;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.userdetails.UsernameNotFoundException;
+import org.springframework.util.StopWatch;
 import org.springframework.validation.annotation.Validated;
 import org.springframework.validation.beanvalidation.MethodValidationPostProcessor;
 import reactor.core.publisher.Mono;
@@ -89,6 +93,16 @@ class UserInTasksTest {
         }
     }
 
+    /** Stands for a class that a release has changed: the id "old" can be written, but not read. */
+    record Tenant(String id) {
+
+        Tenant {
+            if (id.equals("old") && TENANT.get() == null) {
+                throw new IllegalArgumentException("not an id of this release");
+            }
+        }
+    }
+
     @Entity
     static class Account {
         @Id
@@ -104,6 +118,7 @@ class UserInTasksTest {
 
     private static final Queue<String> SEEN = new ConcurrentLinkedQueue<>();
     private static final BlockingQueue<String> HANDLED = new LinkedBlockingQueue<>();
+    private static final ThreadLocal<Object> TENANT = new ThreadLocal<>();
     private static HaTestCluster cluster;
 
     static String user() {
@@ -250,10 +265,27 @@ class UserInTasksTest {
     @BeforeAll
     static void start(HaTestCluster started) {
         cluster = started;
+        ContextRegistry.getInstance()
+                .registerThreadLocalAccessor(
+                        "tenant",
+                        TENANT::get,
+                        tenant -> {
+                            if (tenant.equals("deleted")) {
+                                throw new IllegalStateException("unknown tenant");
+                            }
+                            TENANT.set(tenant);
+                        },
+                        TENANT::remove);
+    }
+
+    @AfterAll
+    static void removeAccessor() {
+        ContextRegistry.getInstance().removeThreadLocalAccessor("tenant");
     }
 
     @AfterEach
     void logOut() {
+        TENANT.remove();
         SecurityContextHolder.clearContext();
     }
 
@@ -284,6 +316,45 @@ class UserInTasksTest {
         logOut();
         assertThat(mono.block()).isEqualTo("ann");
         assertThat(office.nested()).isEqualTo("nobody nobody");
+    }
+
+    @Test
+    void aTenantThatCannotBeCopiedRefusesTheCall() {
+        TENANT.set(new StopWatch());
+
+        for (Runnable call : List.<Runnable>of(office("n1")::nested, office("n1")::periodic)) {
+            assertThatThrownBy(call::run)
+                    .isInstanceOf(HaTaskRejectedException.class)
+                    .hasMessageContainingAll("'tenant'", "@AutoConfigurationPackage");
+        }
+    }
+
+    @Test
+    void aTenantThatCannotBeSetFailsTheAttemptsButNotTheFailureHandler() throws InterruptedException {
+        logIn("ann");
+        TENANT.set("deleted");
+
+        assertThatThrownBy(office("n1")::nested).hasMessageContaining("'tenant' cannot be set");
+        assertThatThrownBy(office("n1").retried()::join).hasMessageContaining("'tenant' cannot be set");
+        assertThat(HANDLED.take()).isEqualTo("ann 3");
+    }
+
+    @Test
+    void aTenantThatCannotBeReadRefusesADirectCallAndKeepsAStoredTaskWaiting() {
+        TENANT.set("writable");
+        TENANT.set(new Tenant("old"));
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
+
+        assertThatThrownBy(office("n1")::nested)
+                .isInstanceOf(HaTaskRejectedException.class)
+                .hasMessageContaining("'tenant' cannot be read");
+        String id = tasks.prepare("periodic").submit().id();
+
+        TaskOperator operator = TaskOperator.at(cluster.node("n1"));
+        await().untilAsserted(() -> assertThat(operator.detail("durable", id).toString())
+                .contains("\"unreadable\":true", "'tenant' cannot be read"));
+        assertThat(tasks.find(id).orElseThrow().state()).isEqualTo(TaskState.PENDING);
+        tasks.cancel(id);
     }
 
     @Test

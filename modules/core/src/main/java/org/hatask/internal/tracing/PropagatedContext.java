@@ -256,8 +256,8 @@ public final class PropagatedContext implements CallerContext {
                 throw new HaTaskRejectedException(
                         "Task " + taskName + " was not started, because " + name + " cannot be copied: "
                                 + e.getMessage()
-                                + ". Make the value a string, a number or a small object of the application's packages, or"
-                                + " register an accessor that converts it to one.",
+                                + ". For a context value, only the application's packages count, and not the signature. You can also"
+                                + " register an accessor that converts the value to a string.",
                         taskName,
                         null);
             }

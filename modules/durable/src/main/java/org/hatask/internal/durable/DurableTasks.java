@@ -45,7 +45,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     DurableTasks(Engine engine, TaskStoreAccess access, CurrentMode mode, TaskReads reads, TaskCommands commands) {
         this.calls = new CallChecker(engine::tasks, engine.codec(), engine.submissionCheck());
         this.submitter = new Submitter(engine, access, mode);
-        this.futures = new TaskFutures(submitter, new ResultDecoder(engine::tasks, engine.codec()), mode, commands);
+        this.futures = new TaskFutures(
+                submitter, new ResultDecoder(engine::tasks, engine.codec()), mode, commands, engine.callbacks());
         this.mode = mode;
         this.reads = reads;
         this.commands = commands;

@@ -12,11 +12,14 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.ResultDecoder;
 import org.hatask.internal.durable.submit.Submission;
 import org.hatask.internal.durable.transaction.TransactionResult;
+import org.hatask.internal.execute.Callbacks;
+import org.hatask.internal.execute.ContextFuture;
 import org.hatask.internal.execute.StoredContext;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the futures with which callers wait for durable tasks. Stateless. */
-record TaskFutures(Submitter submitter, ResultDecoder decoder, CurrentMode mode, TaskCommands commands) {
+record TaskFutures(
+        Submitter submitter, ResultDecoder decoder, CurrentMode mode, TaskCommands commands, Callbacks contexts) {
 
     /** Submits the call of a method that returns a future, and returns that future. */
     CompletableFuture<@Nullable Object> submit(Submission submission) {
@@ -25,7 +28,8 @@ record TaskFutures(Submitter submitter, ResultDecoder decoder, CurrentMode mode,
             return resultOfUnreleasedChild(submission.call().task().name());
         }
         String id = submitter.access().nextId();
-        TransactionResult<@Nullable Object> result = new TransactionResult<>(id);
+        TransactionResult<@Nullable Object> result = new TransactionResult<>(
+                id, contexts.forFutureOf(submission.call().task()));
         TransactionResult.rejectWaitsInTransaction(id);
         CompletableFuture<Void> stored = new CompletableFuture<>();
         TaskRecord record = submitter
@@ -49,7 +53,7 @@ record TaskFutures(Submitter submitter, ResultDecoder decoder, CurrentMode mode,
         if (mode.get().staging() != null && commands.explainUnreleased(taskId).isPresent()) {
             return resultOfUnreleasedChild(taskId);
         }
-        CompletableFuture<@Nullable T> result = new TransactionResult<>(taskId);
+        CompletableFuture<@Nullable T> result = new TransactionResult<>(taskId, contexts);
         completeWhenFinished(taskId, type::cast, result, mode.get().resultCallbacks(null));
         return result;
     }
@@ -70,7 +74,7 @@ record TaskFutures(Submitter submitter, ResultDecoder decoder, CurrentMode mode,
                     }
                 },
                 callbacks);
-        result.whenComplete((value, error) -> finished.cancel(false));
+        ContextFuture.whenDone(result, (value, error) -> finished.cancel(false));
     }
 
     private static <T> CompletableFuture<@Nullable T> resultOfUnreleasedChild(String child) {

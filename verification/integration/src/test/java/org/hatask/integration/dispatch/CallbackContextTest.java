@@ -204,6 +204,10 @@ class CallbackContextTest {
     /** Makes the call as Ann, and returns the trace of its callback, followed by the user and the tenant of a call in that callback. */
     private static CompletableFuture<String> chainAsAnn(HaTestNode node, Supplier<CompletableFuture<String>> call) {
         gate = new CountDownLatch(1);
+        return attachAsAnn(node, call);
+    }
+
+    private static CompletableFuture<String> attachAsAnn(HaTestNode node, Supplier<CompletableFuture<String>> call) {
         logIn("ann", "acme");
         CompletableFuture<String> chain = Observation.createNotStarted("request", OBSERVATIONS)
                 .observe(() -> call.get()
@@ -235,6 +239,17 @@ class CallbackContextTest {
                     .succeedsWithin(PATIENCE)
                     .isEqualTo("request: ann of acme");
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FUTURE", "DURABLE", "RESULT_BY_ID"})
+    void aCallbackOnASharedFutureHasTheContextOfTheCodeThatAttachedIt(Way way) {
+        HaTestNode node = cluster.master();
+        gate = new CountDownLatch(1);
+        logIn("bob", "birch");
+        CompletableFuture<String> cached = way.call(node, End.SUCCESS).thenApply(String::strip);
+
+        assertThat(attachAsAnn(node, () -> cached)).succeedsWithin(PATIENCE).isEqualTo("request: ann of acme");
     }
 
     @Test

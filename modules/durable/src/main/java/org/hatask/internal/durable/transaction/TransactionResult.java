@@ -6,20 +6,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.hatask.internal.execute.Callbacks;
+import org.hatask.internal.execute.ContextFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The future of a durable task. A submission or cancellation in a transaction takes effect only with the commit, so the thread of that
  * transaction would deadlock by waiting earlier. The blocking methods throw {@link IllegalStateException} in that case. Thread-safe.
  */
-public final class TransactionResult<T extends @Nullable Object> extends CompletableFuture<T> {
+public final class TransactionResult<T extends @Nullable Object> extends ContextFuture<T> {
 
     /** The ids of the tasks whose results the thread must not wait for. */
     private static final ThreadLocal<Set<String>> UNCOMMITTED = ThreadLocal.withInitial(HashSet::new);
 
     private final String taskId;
 
-    public TransactionResult(String taskId) {
+    public TransactionResult(String taskId, @Nullable Callbacks callbacks) {
+        super(callbacks);
         this.taskId = taskId;
     }
 
@@ -33,7 +36,7 @@ public final class TransactionResult<T extends @Nullable Object> extends Complet
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        return new TransactionResult<>(taskId);
+        return new TransactionResult<>(taskId, callbacks());
     }
 
     @Override

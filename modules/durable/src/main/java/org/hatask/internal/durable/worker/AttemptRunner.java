@@ -278,6 +278,7 @@ public final class AttemptRunner {
     }
 
     public @Nullable Object[] readArguments(TaskDefinition task, TaskRecord record) {
+        executor.checkContext(task, StoredContext.parse(record.context()).values());
         for (TaskFeature feature : features) {
             Optional<Object[]> arguments = feature.readArguments(task, record);
             if (arguments.isPresent()) {

@@ -15,7 +15,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 class TransactionResultTest {
 
-    private final TransactionResult<String> result = new TransactionResult<>("t4711");
+    private final TransactionResult<String> result = new TransactionResult<>("t4711", null);
 
     @BeforeEach
     void beginTransaction() {
