@@ -144,6 +144,21 @@ public final class TestTasks {
     }
 
     /**
+     * Checks whether this version of the application can read the work that another version has stored. The method reads the same
+     * sample of each name's waiting tasks and schedules as a starting node, with this application's migrations. It runs and changes no
+     * task. The rows must be committed in the database of the test, for example as a copy of the tables of production.
+     *
+     * @param cluster the cluster that has stored the rows: its {@code ha.cluster}, which defaults to {@code spring.application.name}
+     * @return a description of at most one unreadable task and one unreadable schedule for each name; empty if the sample is readable.
+     *     A name that this application lacks counts as unreadable
+     * @throws IllegalArgumentException if the database has no rows of the cluster
+     * @throws IllegalStateException if the application has no durable tasks, or lacks the encryption key of a row
+     */
+    public List<String> findUnreadable(String cluster) {
+        return runtime.findUnreadable(store -> ((JdbcTaskStore) store).samplesOf(cluster));
+    }
+
+    /**
      * Returns the clock of the task store. It stands still at the start of the test method, until {@link #moveClock} is called.
      *
      * @return a thread-safe clock in UTC

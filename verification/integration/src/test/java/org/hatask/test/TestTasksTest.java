@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
@@ -12,6 +14,7 @@ import org.hatask.MasterOnly;
 import org.hatask.Role;
 import org.hatask.SnoozeException;
 import org.hatask.TaskContext;
+import org.hatask.Timing;
 import org.hatask.support.EachGeneration;
 import org.hatask.support.Extended;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,6 +44,38 @@ class TestTasksTest {
 
             assertThat(testTasks.runDue()).hasSize(3);
             assertThat(total).isCompletedWithValue(14);
+        }
+
+        @Test
+        void theWorkOfAnotherClusterIsCheckedAndNotChanged(
+                @Autowired JdbcTemplate jdbc, @Autowired HaSchedules schedules) {
+            assertThatThrownBy(() -> testTasks.findUnreadable("production")).hasMessageContaining("has no rows");
+            shop.book("a", 1);
+            shop.mail("mail");
+            schedules.put("shop.mail", "daily", Timing.fixedDelay(Duration.ofDays(1)), "mail");
+            List<String> tables = List.of("ha_task", "ha_schedule");
+            try {
+                tables.forEach(table -> jdbc.update("UPDATE " + table + " SET cluster = 'production'"));
+                assertThat(testTasks.findUnreadable("production")).isEmpty();
+
+                tables.forEach(table ->
+                        jdbc.update("UPDATE " + table + " SET arguments = REPLACE(arguments, '\"mail\"', '[1]')"));
+                jdbc.update("UPDATE ha_task SET task = 'shop.renamed' WHERE task = 'shop.book'");
+                List<Map<String, Object>> rows = jdbc.queryForList("SELECT * FROM ha_task");
+                assertThat(testTasks.findUnreadable("production"))
+                        .satisfiesExactly(
+                                text -> assertThat(text).contains("waiting task shop.mail", "TaskMigration"),
+                                text -> assertThat(text).contains("waiting task shop.renamed", "keep the old name"),
+                                text -> assertThat(text).contains("schedule shop.mail 'daily'"));
+                assertThat(jdbc.queryForList("SELECT * FROM ha_task")).isEqualTo(rows);
+                assertThat(jdbc.queryForList("SELECT cluster FROM ha_task_secret", String.class))
+                        .doesNotContain("production");
+
+                jdbc.update("UPDATE ha_task SET encryption_key = 'other'");
+                assertThatThrownBy(() -> testTasks.findUnreadable("production")).hasMessageContaining("another key");
+            } finally {
+                tables.forEach(table -> jdbc.update("DELETE FROM " + table + " WHERE cluster = 'production'"));
+            }
         }
 
         @Nested

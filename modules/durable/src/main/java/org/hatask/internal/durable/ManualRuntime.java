@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.TaskState;
@@ -18,6 +19,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.claim.ManualClaimLoop;
+import org.hatask.internal.durable.model.SampleStore;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -144,6 +146,13 @@ public final class ManualRuntime {
 
     public @Nullable Object[] arguments(TaskRecord task) {
         return started().claimLoop().arguments(definition(task.task()), task);
+    }
+
+    /** Describes the unreadable work in a sample. The function chooses the rows in this node's store. */
+    public List<String> findUnreadable(Function<TaskStore, SampleStore> samples) {
+        return started().runtime().watch.sampleOf(samples.apply(access.store())).take(name -> true).entrySet().stream()
+                .map(problem -> "This version cannot read the " + problem.getKey() + ". " + problem.getValue())
+                .toList();
     }
 
     /** Runs tasks until none is due. */

@@ -106,6 +106,11 @@ class ChangedTasksTest {
         HaTestNode old = cluster.add("old", "shop.version=old", "spring.application.version=1.0");
         List<String> checkpoints = storeTasks(old);
         HaTestNode updated = startNewVersionBeside(old, cluster);
+        // These tasks are paused, so only the sample can find them.
+        eventually(() -> assertThat(Operator.read(updated.context(), "status").toString())
+                .contains("Node new cannot read the waiting task shop.renamedConstant", "price.amount")
+                .contains("Node new cannot read the schedule shop.scheduled 'daily'")
+                .doesNotContain("task shop.reordered", "task shop.widened"));
 
         cluster.stop("old");
         TaskOperator operator = TaskOperator.at(updated);

@@ -11,11 +11,13 @@ import java.util.Set;
 import org.hatask.internal.actuator.report.HaReport.Subject;
 import org.hatask.internal.actuator.report.HaReport.TaskCategory;
 import org.hatask.internal.actuator.status.Finding.Cause;
+import org.hatask.internal.durable.model.SampleStore;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.watch.DurableStatus;
 import org.hatask.internal.durable.watch.StalledSchedule;
 import org.hatask.internal.durable.watch.Standstill;
+import org.hatask.internal.durable.watch.UnreadableWork;
 import org.hatask.internal.durable.worker.StoreFailure;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,8 @@ final class BacklogCheck implements Check {
             }
             durable.stalledSchedules().forEach(schedule -> found.add(stalledSchedule(schedule)));
             checkWaitingTasks(durable, found);
+            durable.unreadable()
+                    .forEach(work -> found.add(unreadable(work, input.self().id())));
         }
         return found;
     }
@@ -110,6 +114,23 @@ final class BacklogCheck implements Check {
                                         + " backlog. Otherwise check the logs of the nodes"
                                 : "Check the logs of the nodes and fix the cause. The schedule then continues by itself")
                 .about(subject);
+    }
+
+    /** Names the node only in the text, so that all nodes of one version have the same concern and send one alert. */
+    private static Finding unreadable(UnreadableWork work, String self) {
+        SampleStore.Item item = work.item();
+        boolean isTask = item.kind() == SampleStore.Kind.TASK;
+        Finding finding = warning(
+                        Runbook.DURABLE_TASKS_WITHOUT_NODE,
+                        "Node " + self + " cannot read the " + item + ". " + work.why(),
+                        "Keep a node of the other version until a version with a migration runs. You can also "
+                                + (isTask ? "cancel the task" : "put the schedule again"))
+                .causedBy(Cause.UNREADABLE)
+                .about(
+                        isTask
+                                ? Subject.ofTask(item.task(), item.id())
+                                : new Subject(item.task(), null, item.id(), null));
+        return work.hasNewerNode() ? finding.asInfo() : finding;
     }
 
     private static void checkWaitingTasks(DurableStatus durable, List<Finding> found) {

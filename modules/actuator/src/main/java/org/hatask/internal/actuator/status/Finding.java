@@ -44,6 +44,8 @@ public record Finding(
         NO_WORKER,
         /** Only the direct calls of this node cannot reach the node. */
         OWN_CALLS,
+        /** This node has found stored work that it cannot read. Other nodes may be able to read it. */
+        UNREADABLE,
         STOPPING,
         /** The node is unfit. */
         MARK,
@@ -145,7 +147,7 @@ public record Finding(
     boolean holdsUpWork() {
         // After a failure of the standby, the former primary may be working again.
         return cause != Cause.STANDBY
-                && (severity != Severity.INFO || runbook != Runbook.TASK_FAILING)
+                && (severity != Severity.INFO || (runbook != Runbook.TASK_FAILING && cause != Cause.UNREADABLE))
                 && runbook.has(Runbook.Trait.HOLDS_UP_WORK);
     }
 
@@ -161,6 +163,7 @@ public record Finding(
                     case NO_MASTER -> node == null; // A master that is named may be unreachable only from this node.
                     // Direct calls need the links of this node, and only this node knows whether its calls fail.
                     case NO_NODE_FOR_TASKS -> cause != Cause.GENERAL && cause != Cause.NO_WORKER;
+                    case DURABLE_TASKS_WITHOUT_NODE -> cause != Cause.UNREADABLE;
                     case LONG_RUN ->
                         subject != null && subject.taskId() != null; // Other runs are not in the task store.
                     default -> true;

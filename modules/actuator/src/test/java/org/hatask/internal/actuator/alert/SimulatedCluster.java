@@ -401,6 +401,7 @@ final class SimulatedCluster extends SimulatedClock {
                 Map.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 taskStore.failures(),
                 List.of(),
                 List.of(),

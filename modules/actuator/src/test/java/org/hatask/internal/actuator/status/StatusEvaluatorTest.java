@@ -28,10 +28,12 @@ import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
 import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.model.SampleStore;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.watch.DurableStatus;
 import org.hatask.internal.durable.watch.Standstill;
+import org.hatask.internal.durable.watch.UnreadableWork;
 import org.hatask.internal.durable.watch.UnrunnableTasks;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.support.Documentation;
@@ -64,6 +66,7 @@ class StatusEvaluatorTest {
             null,
             null,
             Map.of(),
+            List.of(),
             List.of(),
             List.of(),
             List.of(),
@@ -363,6 +366,7 @@ class StatusEvaluatorTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 0,
                 0,
                 null,
@@ -490,6 +494,7 @@ class StatusEvaluatorTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 0,
                 0,
                 null,
@@ -529,6 +534,7 @@ class StatusEvaluatorTest {
                     List.of(),
                     List.of(),
                     List.of(),
+                    List.of(),
                     0,
                     0,
                     blocker,
@@ -556,6 +562,7 @@ class StatusEvaluatorTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 0,
                 0,
                 null,
@@ -575,6 +582,48 @@ class StatusEvaluatorTest {
                         "2 durable tasks desk.old cannot be executed: no node has a task of this name");
         assertThat(status.concerns())
                 .allSatisfy(concern -> assertThat(concern.remedy()).isNotBlank());
+    }
+
+    @Test
+    void unreadableWorkIsAWarningOfThisNodeUnlessANewerVersionRuns() {
+        SampleStore.Item task = new SampleStore.Item("desk.refund", SampleStore.Kind.TASK, "t1");
+        durable = withUnreadable(new UnreadableWork(task, "The field cents is unknown", false));
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
+        assertThat(texts(status, Severity.WARNING))
+                .containsExactly("Node n1 cannot read the waiting task desk.refund t1. The field cents is unknown");
+
+        durable = withUnreadable(new UnreadableWork(task, "The field cents is unknown", true));
+        status = evaluate(member("n1", "a", "UP", HEALTHY));
+        assertThat(status.level()).isEqualTo(StatusLevel.OK);
+        assertThat(status.summary()).isEqualTo("All tasks can run");
+        assertThat(texts(status, Severity.INFO)).singleElement().asString().contains("desk.refund t1");
+
+        // The oldest member sends the alerts that all members have, but it can read the task.
+        assertThat(Finding.warning(Runbook.DURABLE_TASKS_WITHOUT_NODE, "", null)
+                        .causedBy(Finding.Cause.UNREADABLE)
+                        .isSameOnAllNodes())
+                .isFalse();
+    }
+
+    private static DurableStatus withUnreadable(UnreadableWork work) {
+        return new DurableStatus(
+                null,
+                null,
+                Map.of(),
+                List.of(),
+                List.of(work),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                0,
+                0,
+                null,
+                List.of(),
+                Standstill.NONE,
+                List.of(),
+                List.of(),
+                null);
     }
 
     @Test
@@ -760,6 +809,7 @@ class StatusEvaluatorTest {
                         null,
                         null,
                         Map.of("mail", waiting),
+                        List.of(),
                         List.of(),
                         List.of(),
                         List.of(),

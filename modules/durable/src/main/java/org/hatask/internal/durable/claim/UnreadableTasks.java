@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.hatask.StandbyException;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
@@ -25,12 +26,13 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.UnreadableGroup;
+import org.hatask.internal.durable.worker.AttemptRunner;
 import org.hatask.internal.durable.worker.BackgroundJobs;
 import org.hatask.internal.durable.worker.Job;
 import org.hatask.internal.text.Durations;
 
 /**
- * Reviews the tasks that other nodes have {@linkplain Transitions#setAside set aside}. If this node can read the arguments, it returns the
+ * Reviews the tasks that other nodes have {@linkplain Transitions#setAside set aside}. If this node can read the values, it returns the
  * task to its queue. Otherwise it adds itself to {@link TaskRecord#unreadableOn}, and never reads that task again. ADR 0049 explains the
  * design. One thread reviews, and owns the pause.
  */
@@ -114,7 +116,7 @@ public final class UnreadableTasks {
         List<TaskRecord> readable = new ArrayList<>();
         Map<String, String> problems = new HashMap<>();
         for (TaskRecord record : store.find(ids)) {
-            findProblem(task, record)
+            findProblem(claimLoop.runner(), task, record)
                     .ifPresentOrElse(
                             problem -> problems.put(record.id(), problem), () -> readable.add(record.summary()));
         }
@@ -129,12 +131,15 @@ public final class UnreadableTasks {
         return readable;
     }
 
-    /** Reads only the arguments. The method alone determines the types of a checkpoint and of the results in a batch. */
-    private Optional<String> findProblem(TaskDefinition task, TaskRecord record) {
+    /** Reads only the arguments and the context. The method alone determines the types of a checkpoint and of the results in a batch. */
+    public static Optional<String> findProblem(AttemptRunner runner, TaskDefinition task, TaskRecord record) {
         try {
-            claimLoop.runner().readArguments(task, record);
+            runner.readArguments(task, record);
             return Optional.empty();
         } catch (RuntimeException | Error e) {
+            if (e.getCause() instanceof StandbyException) {
+                return Optional.empty(); // A migration will exist when this node is promoted.
+            }
             return Optional.of(
                     e instanceof CodecException
                             ? String.valueOf(e.getMessage())

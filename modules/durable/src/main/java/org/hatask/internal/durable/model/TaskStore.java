@@ -226,6 +226,9 @@ public interface TaskStore extends AutoCloseable {
     /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches matches}, in its order. */
     List<TaskRecord> list(TaskQuery query);
 
+    /** Returns the store that takes samples, which uses the same connections. Does not block. */
+    SampleStore samples();
+
     /** Returns the checkpoints and the progress of the tasks. */
     JournalStore journal();
 

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param wentBackAt when this node detected that the store has lost commits; null if that was not recently
  * @param paused the number of waiting tasks for each paused name that has any
  * @param unrunnable the waiting tasks that no node can execute
+ * @param unreadable some waiting tasks and schedules that this node cannot read, except the names in {@code unrunnable}
  * @param longRuns the durable tasks and scheduled runs that take unusually long, on any node
  * @param failures the unresolved failures, by task name
  * @param halted the halted keys of ordered tasks, by task name
@@ -36,6 +37,7 @@ public record DurableStatus(
         @Nullable Instant wentBackAt,
         Map<String, Long> paused,
         List<UnrunnableTasks> unrunnable,
+        List<UnreadableWork> unreadable,
         List<LongRunDetector.LongRun> longRuns,
         List<TaskFailures> failures,
         List<HaltedKeys> halted,
@@ -61,6 +63,7 @@ public record DurableStatus(
                 null,
                 null,
                 Map.of(),
+                List.of(),
                 List.of(),
                 longRuns,
                 failures,

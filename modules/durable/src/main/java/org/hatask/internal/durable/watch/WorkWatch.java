@@ -1,17 +1,23 @@
 package org.hatask.internal.durable.watch;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.admin.ActivityRecorder;
 import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.claim.ClaimLoop;
+import org.hatask.internal.durable.claim.UnreadableTasks;
 import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.flow.HaltedKeys;
+import org.hatask.internal.durable.model.SampleStore;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.durable.model.WaitingTasks;
 import org.hatask.internal.durable.worker.BackgroundJobs;
 import org.hatask.internal.durable.worker.DurableDependencies;
@@ -36,6 +42,9 @@ public final class WorkWatch implements TaskFeature {
     private final LongRunDetector longRuns;
     private final StandstillDetector standstills;
     private final NonMemberWorkers nonMembers;
+    private final UnreadableWorkDetector unreadable;
+    private final TaskRegistry registry;
+    private final ClusterState cluster;
     private volatile List<StalledSchedule> stalledSchedules = List.of();
 
     /** @param claimLoop supplies the claim loop, which is created after its features */
@@ -58,13 +67,14 @@ public final class WorkWatch implements TaskFeature {
         this.schedules = schedules;
         this.claimLoop = claimLoop;
         this.jobs = jobs;
-        TaskRegistry registry = dependencies.registry().get();
-        ClusterState cluster = dependencies.cluster();
+        registry = dependencies.registry().get();
+        cluster = dependencies.cluster();
         attempts = dependencies.executor().attempts();
         backlog = new BacklogMonitor(store, dependencies, activity);
         longRuns = new LongRunDetector(store, registry, schedules::recentDurations);
         standstills = new StandstillDetector(store, registry, cluster::view, dependencies.verdict(), limits);
         nonMembers = new NonMemberWorkers(store.workers(), cluster, dependencies::hasSession, System::nanoTime);
+        unreadable = new UnreadableWorkDetector(sampleOf(store.samples()), registry.storedNames(), cluster::view);
     }
 
     @Override
@@ -76,15 +86,41 @@ public final class WorkWatch implements TaskFeature {
         jobs.start(Job.FIND_STALLED_SCHEDULES, () -> stalledSchedules = schedules.findStalled(standstills));
         jobs.start(Job.FIND_WORKERS_THAT_ARE_NOT_MEMBERS, nonMembers::refresh);
         jobs.start(Job.DETECT_LONG_RUNS, this::checkLongRuns);
+        cluster.addListener((before, after) -> {
+            if (unreadable.onViewChanged(before, after)) {
+                jobs.runSoon(Job.SAMPLE_WAITING_WORK);
+            }
+        });
+        jobs.start(Job.SAMPLE_WAITING_WORK, unreadable::check);
+    }
+
+    /** Returns a sample that is read with the tasks and the migrations of this node. */
+    public WorkSample sampleOf(SampleStore samples) {
+        return new WorkSample(samples, this::findProblem);
+    }
+
+    private Optional<String> findProblem(TaskRecord record) {
+        TaskDefinition task =
+                registry.find(record.task()).filter(TaskDefinition::isStored).orElse(null);
+        return task == null
+                ? Optional.ofNullable(
+                        UnreadableTaskException.forUnknownTask(record.task()).getMessage())
+                : UnreadableTasks.findProblem(claimLoop.get().runner(), task, record);
     }
 
     /** Returns the results of the last checks, without reading the store. */
     public DurableStatus status() {
+        List<UnrunnableTasks> unrunnable = backlog.unrunnable();
         return new DurableStatus(
                 storeMonitor.outage(),
                 storeMonitor.wentBackAt(),
                 backlog.paused(),
-                backlog.unrunnable(),
+                unrunnable,
+                unreadable.unreadable().stream()
+                        .filter(work -> unrunnable.stream()
+                                .noneMatch(
+                                        tasks -> tasks.task().equals(work.item().task())))
+                        .toList(),
                 storeMonitor.hadOutageWithin(LongRunDetector.DISTORTED_AFTER_OUTAGE) ? List.of() : longRuns.longRuns(),
                 failures.failures(),
                 failures.haltedKeys(),

@@ -42,6 +42,11 @@ public record JdbcStoreSettings(
                 + (maxPayload - 256) / 4 * 3 + " bytes";
     }
 
+    public JdbcStoreSettings withCluster(String other) {
+        return new JdbcStoreSettings(
+                dataSourceName, prefix, other, maxPayload, statementTimeout, schemaMode, encryption, false);
+    }
+
     public Schema schema() {
         return new Schema(prefix, schemaMode);
     }

@@ -155,6 +155,14 @@ public final class TaskStoreConnections implements AutoCloseable {
         defaultTimeouts = StatementTimeouts.of(settings.statementTimeout(), Duration.ofSeconds(5));
     }
 
+    /** Returns an instance for the rows of another cluster. It shares this pool, and skips the first check of the tables, which writes. */
+    public TaskStoreConnections forReading(String cluster) {
+        TaskStoreConnections other = new TaskStoreConnections(pool, settings.withCluster(cluster), check);
+        other.location.set(location());
+        other.tablesChecked.set(true);
+        return other;
+    }
+
     public StoreTime time() {
         return Objects.requireNonNull(time.get());
     }

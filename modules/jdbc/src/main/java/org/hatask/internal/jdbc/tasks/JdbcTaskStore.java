@@ -35,6 +35,7 @@ import org.hatask.internal.durable.model.DuplicateCheck;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.LimitOverride;
+import org.hatask.internal.durable.model.SampleStore;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskCounts;
@@ -142,6 +143,7 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     private final CountQueries counts;
     private final ListQueries lists;
     private final ProblemQueries problems;
+    private final SampleQueries samples;
     private final CorruptRowQuarantine quarantine;
     private final EncryptionKeyScan keyScan;
     private final ControlTable control;
@@ -218,6 +220,7 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
         counts = new CountQueries(connections, names, queues);
         lists = new ListQueries(connections, names, quarantine);
         problems = new ProblemQueries(connections, names);
+        samples = new SampleQueries(connections, names, queues, schedules);
         batches = new BatchTable(connections, updates, lists, quarantine);
     }
 
@@ -642,6 +645,24 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     @Override
     public ScheduleStore schedules() {
         return schedules;
+    }
+
+    @Override
+    public SampleStore samples() {
+        return samples;
+    }
+
+    /** Returns the samples of another cluster in the same tables, for the test kit. Throws if its rows are missing or cannot be decrypted. */
+    public SampleStore samplesOf(String cluster) {
+        TaskStoreConnections other = connections.forReading(cluster);
+        NameQueries names = new NameQueries(other);
+        SampleQueries queries = new SampleQueries(
+                other,
+                names,
+                new QueueQueries(other, names, new CorruptRowQuarantine(other)),
+                new ScheduleTable(other, transaction, updates));
+        queries.requireVisible();
+        return queries;
     }
 
     @Override

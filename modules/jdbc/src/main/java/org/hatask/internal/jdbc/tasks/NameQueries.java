@@ -33,6 +33,13 @@ record NameQueries(TaskStoreConnections connections, Map<String, Set<String>> la
         return search((from, previous) -> firstOf(nextFailed(from, previous)));
     }
 
+    List<String> withSchedules() {
+        return search((from, previous) -> firstOf(connections.dialect().first(1, """
+                SELECT task FROM {schedules} {primaryKey} WHERE cluster = {cluster} AND task >= %s AND task > %s
+                ORDER BY {fixed cluster} task
+                """.formatted(from, previous))));
+    }
+
     String nextInState(StateRows rows, String from, String previous) {
         return connections.dialect().first(1, """
                 SELECT task FROM %s

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 record QueueQueries(TaskStoreConnections connections, NameQueries names, CorruptRowQuarantine quarantine) {
 
     /** The condition for the queue of an item of {@link #forQueues}. */
-    private static final String IN_EACH_QUEUE = DueQueues.inQueue(":task#", ":keyed", ":priority#");
+    static final String IN_EACH_QUEUE = DueQueues.inQueue(":task#", ":keyed", ":priority#");
 
     /** The condition for a task whose last attempt may have ended after its due time: it was interrupted, and perhaps replaced since. */
     private static final String MAY_BE_RERUN =
@@ -144,7 +144,7 @@ record QueueQueries(TaskStoreConnections connections, NameQueries names, Corrupt
                 .flatMap(ids -> quarantine.find(ids, false).stream().findFirst());
     }
 
-    private List<DueQueues.Head> queues(List<String> tasks) {
+    List<DueQueues.Head> queues(List<String> tasks) {
         return tasks.isEmpty()
                 ? List.of()
                 : connections.runAutoCommit(
@@ -155,7 +155,7 @@ record QueueQueries(TaskStoreConnections connections, NameQueries names, Corrupt
         return Map.of("task", queue.task(), "keyed", queue.keyed(), "priority", queue.priority(), "atMost", atMost);
     }
 
-    private <T> List<T> forQueues(
+    <T> List<T> forQueues(
             String query, int atMost, List<DueQueues.Head> queues, SubqueryBatch.RowMapper<DueQueues.Head, T> mapper) {
         List<T> rows = new ArrayList<>();
         queues.stream()

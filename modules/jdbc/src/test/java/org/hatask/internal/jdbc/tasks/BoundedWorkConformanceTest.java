@@ -40,6 +40,7 @@ import org.hatask.internal.durable.schedule.ScheduleQuery;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.jdbc.rows.BatchColumns;
+import org.hatask.internal.jdbc.rows.ScheduleColumns;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Timeout;
@@ -182,6 +183,10 @@ abstract class BoundedWorkConformanceTest {
                 BACKLOG,
                 "FAILED",
                 Map.of("task", "'other'", "ended_at", "0", "failed_at", failedAt));
+        String copied = String.join(", ", ScheduleColumns.WRITTEN);
+        jdbc.execute("INSERT INTO ha_schedule (cluster, task, id, version, " + copied + ")"
+                + " SELECT cluster, 'report', CONCAT('z', n), version, " + copied
+                + " FROM (SELECT * FROM ha_schedule LIMIT 1) s, " + numbers(BACKLOG));
         // The rows of another cluster come first in every index.
         insert("ha_task", "foreign", BACKLOG, "PENDING", Map.of("cluster", "'bank'", "expires_at", "0"));
         insert("ha_task_history", "foreign", BACKLOG, "CANCELLED", Map.of("cluster", "'bank'", "ended_at", "0"));
@@ -197,6 +202,11 @@ abstract class BoundedWorkConformanceTest {
                 store -> assertThat(store.unreadableGroups())
                         .hasSize(2)
                         .allMatch(group -> store.unreadable(group, 20).size() == 20));
+        // Five names have waiting tasks, and two have schedules.
+        measure(
+                "sample",
+                12_000,
+                store -> assertThat(store.samples().choose(name -> true)).hasSizeBetween(1400, 2500));
         measure("takeover", 100, store -> assertThat(store.abandoned(200)).isEmpty());
         measure("claimed tasks", 100, store -> assertThat(store.heldBy("w.2")).hasSize(10));
         measure("expiry", 500, store -> assertThat(store.outdated(8)).hasSize(8));

@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.HaSchedule;
@@ -23,6 +24,7 @@ import org.hatask.Misfire;
 import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.NodeBuilder;
+import org.hatask.internal.durable.model.SampleStore;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -112,6 +114,26 @@ public abstract class ScheduleTableConformanceTest {
     private static Schedule insert(ScheduleStore schedules, Schedule schedule) {
         schedules.insert(schedule);
         return schedules.find(schedule.identity()).orElseThrow();
+    }
+
+    @Test
+    void aSampleHasTheFirstAndTheLastSchedulesThatWillRun() {
+        JdbcTaskStore store = store(KEY);
+        List<String> ids = IntStream.range(100, 310).mapToObj(i -> "ü" + i).toList();
+        ids.forEach(id -> store.schedules().insert(schedule(id, NOW)));
+        store.schedules().insert(schedule("", NOW));
+        store.schedules().insert(schedule("ended", StoredTimes.NEVER));
+
+        List<SampleStore.Item> items = store.samples().choose(name -> true);
+
+        assertThat(items)
+                .extracting(SampleStore.Item::id)
+                .hasSize(200)
+                .containsAll(ids.subList(0, 100))
+                .containsAll(ids.subList(110, 210));
+        assertThat(store.samples().read(items.subList(0, 2)).values())
+                .hasSize(2)
+                .allMatch(run -> run.arguments().contains(SECRET));
     }
 
     private static Schedule withAllValues(long version) {

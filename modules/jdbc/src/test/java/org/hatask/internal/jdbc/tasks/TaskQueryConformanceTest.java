@@ -26,6 +26,7 @@ import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.SampleStore;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -65,6 +66,47 @@ abstract class TaskQueryConformanceTest extends TaskClaimConformanceTest {
                     .toList();
             assertThat(store.list(new TaskQuery("mail", states, null, 10))).containsExactlyInAnyOrderElementsOf(wanted);
         }
+    }
+
+    @Test
+    void aSampleHasTheOldestTheNewestAndTheLastDueTasksOfEachName() {
+        Instant start = store.now().minusSeconds(1000);
+        List<TaskRecord> mails = store.submit(IntStream.range(0, 210)
+                .mapToObj(i -> task("mail")
+                        .at(start.plusSeconds(i))
+                        .delay(Duration.ofDays(i == 105 ? 30 : 0))
+                        .build(store))
+                .toList());
+        register("w.1");
+        TaskRecord running = change(submit(task("bill").maxAttempts(2).build(store))
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
+        TaskRecord retry = change(
+                failed(running, store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ofHours(1)));
+        change(cancel(submit(task("bill").build(store)), store.now()));
+        submit(task("unwanted").build(store));
+        store.pause("mail");
+
+        List<SampleStore.Item> items = store.samples().choose(name -> !name.equals("unwanted"));
+
+        assertThat(store.samples().read(items).values())
+                .hasSize(202)
+                .contains(retry, mails.get(105))
+                .containsAll(mails.subList(0, 100))
+                .containsAll(mails.subList(110, 210));
+    }
+
+    @Test
+    void aSampleOfLargeTasksIsSmaller() {
+        // Each of the names gets a small share of the bytes.
+        store.submit(IntStream.range(0, 500)
+                .mapToObj(i -> task("name" + i).build(store))
+                .toList());
+        String large = "\"" + "x".repeat(40_000) + "\"";
+        store.submit(Stream.generate(() -> task("mail").arguments(large).build(store))
+                .limit(10)
+                .toList());
+
+        assertThat(store.samples().choose(name -> true)).hasSizeBetween(502, 506);
     }
 
     @Test
