@@ -147,7 +147,9 @@ final class ShapeSelector implements Shapes {
         }
         ObjectShape fields = new ObjectShape(declared, this);
         Shape enhanced = hibernate == null ? fields : hibernate.withLazyAttributes(position, fields);
-        return enhanced == fields ? HookedShape.around(fields) : enhanced;
+        // Every task allows Kotlin's values, which need no hook. That of Regex would compile outside the decoding
+        // budget.
+        return enhanced == fields && !KotlinTypes.isValue(type.getName()) ? HookedShape.around(fields) : enhanced;
     }
 
     @Override

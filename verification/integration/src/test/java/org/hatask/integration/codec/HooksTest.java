@@ -233,7 +233,7 @@ class HooksTest {
 
     static class Encodes implements Serializable {
         int pin = 5;
-        transient Object cache;
+        transient boolean isValid = true;
 
         private void writeObject(ObjectOutputStream out) throws IOException {
             pin = -pin;
@@ -243,6 +243,7 @@ class HooksTest {
         private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
             in.defaultReadObject();
             pin = -pin;
+            isValid = true;
         }
     }
 
@@ -347,8 +348,22 @@ class HooksTest {
         }
     }
 
+    public static class ExternalWithADerivedField extends External {
+        transient int length = 1;
+
+        @Override
+        public void readExternal(ObjectInput in) throws IOException {
+            super.readExternal(in);
+            length = text.length();
+        }
+    }
+
     static List<Object> valuesWithTransientState() {
-        return List.of(new PutsATransientField(), new PacksATransientField(), new ExternalWithState());
+        return List.of(
+                new PutsATransientField(),
+                new PacksATransientField(),
+                new ExternalWithState(),
+                new ExternalWithADerivedField());
     }
 
     @ParameterizedTest

@@ -43,7 +43,7 @@ public final class HookedShape extends Shape {
         boolean needsCheck = hasWriteHook && hooks.hasTransientField();
         // Beside writeReplace, readObject only rejects streams. Beside writeObject, it may only set transient fields.
         boolean runsReadObject = hooks.writeReplace() == null
-                && hasWriteHook == needsCheck
+                && (!hasWriteHook || hooks.hasTransientField())
                 && hooks.levels().stream().anyMatch(level -> level.readObject() != null);
         boolean hasHooks = needsCheck || runsReadObject || hooks.writeReplace() != null || hooks.readResolve() != null;
         return hasHooks && !isEntity(type) ? new HookedShape(fields, hooks, runsReadObject, needsCheck) : fields;

@@ -5,7 +5,6 @@ import java.io.ObjectOutput;
 import java.io.ObjectOutputStream;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -17,12 +16,10 @@ final class RecordingStream extends ObjectOutputStream {
     private final Object original;
     private final Object clone;
     private final List<Field> defaultFields;
-    private final List<@Nullable Object> extraData = new ArrayList<>();
+    private boolean hasExtraData;
 
     /** The values that the hook has given to its fields, directly or with {@link #putFields}. */
     private final List<@Nullable Object> fieldData = new ArrayList<>();
-
-    private boolean hasDefaultData;
 
     /** Creates a stream for a hook that runs on a clone of the original. */
     RecordingStream(Object original, Object clone, List<Field> defaultFields) throws IOException {
@@ -31,22 +28,17 @@ final class RecordingStream extends ObjectOutputStream {
         this.defaultFields = defaultFields;
     }
 
-    boolean hasOnlyDefaultData() {
-        return extraData.isEmpty() && fieldData.isEmpty();
+    boolean hasExtraData() {
+        return hasExtraData;
     }
 
-    boolean hasDefaultAndExtraData() {
-        return hasDefaultData && !extraData.isEmpty();
-    }
-
-    boolean hasSameData(RecordingStream other) {
-        return Arrays.deepEquals(extraData.toArray(), other.extraData.toArray())
-                && Arrays.deepEquals(fieldData.toArray(), other.fieldData.toArray());
+    @Nullable
+    Object[] fieldData() {
+        return fieldData.toArray();
     }
 
     @Override
     public void defaultWriteObject() {
-        hasDefaultData = true;
         for (Field field : defaultFields) {
             Object value = ReflectionUtils.getField(field, clone);
             if (!Objects.equals(value, ReflectionUtils.getField(field, original))) {
@@ -61,9 +53,7 @@ final class RecordingStream extends ObjectOutputStream {
     }
 
     @Override
-    public void writeFields() {
-        hasDefaultData = true;
-    }
+    public void writeFields() {}
 
     @Override
     public void flush() {}
@@ -73,82 +63,82 @@ final class RecordingStream extends ObjectOutputStream {
 
     @Override
     public void write(byte[] bytes) {
-        extraData.add(bytes.clone());
+        hasExtraData = true;
     }
 
     @Override
     public void write(byte[] bytes, int offset, int length) {
-        extraData.add(Arrays.copyOfRange(bytes, offset, offset + length));
+        hasExtraData = true;
     }
 
     @Override
     protected void writeObjectOverride(@Nullable Object value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeUnshared(@Nullable Object value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void write(int value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeBoolean(boolean value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeByte(int value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeShort(int value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeChar(int value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeInt(int value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeLong(long value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeFloat(float value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeDouble(double value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeBytes(String value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeChars(String value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     @Override
     public void writeUTF(String value) {
-        extraData.add(value);
+        hasExtraData = true;
     }
 
     private final class RecordingFields extends PutField {

@@ -4,9 +4,12 @@ import java.io.Externalizable;
 import java.io.IOException;
 import java.lang.invoke.MethodHandle;
 import java.lang.reflect.Field;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.hatask.internal.codec.format.SerializationConstructor;
 import org.hatask.internal.codec.format.ValueCodecException;
+import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -31,6 +34,9 @@ final class TransientStateCheck {
     }
 
     void require(Object value) throws IOException {
+        if (!hasTransientValue(value)) {
+            return;
+        }
         if (value instanceof Externalizable) {
             require(value, "writeExternal", List.of(), (clone, out) -> ((Externalizable) clone).writeExternal(out));
         }
@@ -44,14 +50,26 @@ final class TransientStateCheck {
         }
     }
 
+    private boolean hasTransientValue(Object value) throws ValueCodecException {
+        Object empty = constructor.newInstance();
+        return hooks.levels().stream()
+                .flatMap(level -> level.transientFields().stream())
+                .anyMatch(field -> !Objects.equals(
+                        ReflectionUtils.getField(field, empty), ReflectionUtils.getField(field, value)));
+    }
+
     private void require(Object value, String name, List<Field> defaultFields, WriteHook hook) throws IOException {
         RecordingStream written = record(value, clone(value, true), defaultFields, hook);
-        // A hook that writes the fields one by one writes the same without the transient fields.
-        if (written.hasDefaultAndExtraData()
-                || (!written.hasOnlyDefaultData()
-                        && !written.hasSameData(record(value, clone(value, false), defaultFields, hook)))) {
+        @Nullable Object[] fieldData = written.fieldData();
+        // Only a hook that reads the extra data could restore the transient fields.
+        if (written.hasExtraData()
+                || (fieldData.length > 0
+                        && !Arrays.deepEquals(
+                                fieldData,
+                                record(value, clone(value, false), defaultFields, hook)
+                                        .fieldData()))) {
             throw new ValueCodecException("is a " + type.getName() + ", whose " + name
-                    + " writes more than the fields that are not transient" + HookedShape.REMEDY);
+                    + " writes more than the fields, while transient fields hold data" + HookedShape.REMEDY);
         }
     }
 
