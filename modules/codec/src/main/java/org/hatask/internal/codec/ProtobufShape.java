@@ -55,6 +55,7 @@ final class ProtobufShape extends Shape {
     private final @Nullable Method discardingParser;
 
     private final boolean isBuilder;
+    private final boolean writesFields;
     private final ValuePosition bytesPosition;
     private final List<StateField> fields;
     private final SerializationConstructor constructor;
@@ -78,6 +79,7 @@ final class ProtobufShape extends Shape {
             throw new ValueCodecException(
                     "is a " + name() + ", which protobuf's compiler has not generated; pass its toByteArray()", e);
         }
+        this.writesFields = shapes.writesFormat1();
         this.bytesPosition = shapes.position(byte[].class);
         this.fields = StateField.of(type, shapes);
         this.constructor = new SerializationConstructor(type(), Object.class, List.of());
@@ -99,6 +101,10 @@ final class ProtobufShape extends Shape {
 
     @Override
     public void write(StateWriter out, Object value) throws IOException {
+        if (writesFields) {
+            StateField.writeAll(out, fields, value);
+            return;
+        }
         Object message = isBuilder ? call(ClassUtils.getMethod(type(), "buildPartial"), value) : value;
         byte[] bytes = (byte[]) call(toBytes, message);
         int unknown = countUnknownBytes(bytes.length, bytes);

@@ -41,7 +41,10 @@ final class ShapeSelector implements Shapes {
     private final Map<DeclaredType, ValuePosition> positions = new ConcurrentHashMap<>();
     private final @Nullable HibernateShapes hibernate;
 
-    ShapeSelector(ApplicationBeans beans) {
+    private final boolean writesFormat1;
+
+    ShapeSelector(ApplicationBeans beans, boolean writesFormat1) {
+        this.writesFormat1 = writesFormat1;
         this.hibernate = HAS_HIBERNATE ? new HibernateShapes(this, beans::ofType) : null;
     }
 
@@ -155,6 +158,11 @@ final class ShapeSelector implements Shapes {
     @Override
     public Shape textOnlyShape(Class<?> error) {
         return new TextOnlyExceptionShape(error.getName() + TextOnlyExceptionShape.TEXT_ONLY, this);
+    }
+
+    @Override
+    public boolean writesFormat1() {
+        return writesFormat1;
     }
 
     private static DeclaredType component(DeclaredType declared, Class<?> array) {

@@ -52,7 +52,7 @@ import org.springframework.core.log.LogAccessor;
 /**
  * Serializes the arguments, results and exceptions of tasks, for other nodes and for the task store. Values are written
  * as JSON by their state, that is, by all fields that are neither static nor transient. Reading runs no code of the
- * values, except for canonical record constructors and the methods that the JDK calls to fill a set or a map. The
+ * values, except for record constructors, the hooks of Java serialization and the methods that fill a set or a map. The
  * format does not depend on the application's Jackson configuration, so all nodes write and read the same JSON.
  * Thread-safe.
  */
@@ -85,7 +85,11 @@ public final class StateFormat {
      * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
      */
     public StateFormat(int maxLength, Collection<String> packages, ApplicationBeans beans) {
-        this.shapes = new ShapeSelector(beans);
+        this(maxLength, packages, beans, false);
+    }
+
+    private StateFormat(int maxLength, Collection<String> packages, ApplicationBeans beans, boolean writesFormat1) {
+        this.shapes = new ShapeSelector(beans, writesFormat1);
         this.isBean = beans::contains;
         this.maxLength = maxLength;
         this.packages = List.copyOf(packages);
@@ -96,6 +100,14 @@ public final class StateFormat {
     /** Creates a format for use without an application context. */
     public StateFormat(int maxLength, Collection<String> packages) {
         this(maxLength, packages, value -> false);
+    }
+
+    /**
+     * Creates a format that writes protobuf's messages and SQL dates as format 1 does. It is for the values of a
+     * caller's context, because a node of format 1 runs the task without a value that it cannot read.
+     */
+    public static StateFormat writingFormat1(int maxLength, Collection<String> packages) {
+        return new StateFormat(maxLength, packages, value -> false, true);
     }
 
     private static JsonFactory createFactory(int maxStringLength) {
@@ -313,7 +325,7 @@ public final class StateFormat {
         private boolean isAcceptable(Output output, ExceptionWritePlan plan) throws ValueCodecException {
             List<Throwable> errors = output.writer().errors();
             boolean computesMessage = errors.stream().anyMatch(ExpandedSize::computesMessage);
-            if (!computesMessage && !plan.omitsAny() && !output.writer().mayBeTooExpensive(output.bytes().length)) {
+            if (!computesMessage && !plan.omitsAny() && !output.writer().mayBeUnreadable(output.bytes().length)) {
                 return true;
             }
             List<Throwable> copies = new ArrayList<>();

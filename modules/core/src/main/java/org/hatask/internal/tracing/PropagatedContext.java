@@ -92,8 +92,8 @@ public final class PropagatedContext implements CallerContext {
 
     /** @param packages the application's packages, whose classes are allowed as values */
     public PropagatedContext(ContextRegistry registry, Collection<String> packages, ClassLoader loader) {
-        this.stateFormat =
-                new StateFormat(MAX_LENGTH, packages).values(Map.of("value", Object.class), loader, List.of());
+        this.stateFormat = StateFormat.writingFormat1(MAX_LENGTH, packages)
+                .values(Map.of("value", Object.class), loader, List.of());
         this.registry = registry;
         this.frameworkTypes = FRAMEWORK_TYPES.stream()
                 .filter(name -> ClassUtils.isPresent(name, loader))

@@ -62,6 +62,13 @@ class PropagatedContextTest {
     }
 
     @Test
+    void anSqlDateHasTheFormThatFormat1Reads() {
+        value.set(new java.sql.Date(5));
+
+        assertThat(context.capture("task")).contains("[5]");
+    }
+
+    @Test
     void clearRemovesTheRegisteredValues() {
         value.set("left behind");
 

@@ -60,7 +60,8 @@ class ProtobufTest {
                 List.of(values(message.getClass()), values(Message.class).withRawArrays())) {
             byte[] json = values.write(message);
 
-            assertThat(values.read(json, null)[0]).isEqualTo(message);
+            assertThat(values.with(UnknownField.Policy.REFUSE).read(json, null)[0])
+                    .isEqualTo(message);
             assertThat(values.readMigrated(json, tree -> tree)[0]).isEqualTo(message);
         }
     }
@@ -91,6 +92,17 @@ class ProtobufTest {
                         .with(UnknownField.Policy.DROP_IF_EMPTY)
                         .read(json, null))
                 .hasMessage("a field is not declared in com.google.protobuf.Empty and would be lost");
+    }
+
+    @Test
+    void theValuesOfAContextKeepTheJavaFields() throws Exception {
+        StateFormat.Values values = StateFormat.writingFormat1(1024, List.of())
+                .values(Map.of("value", ReservedRange.class), ProtobufTest.class);
+
+        byte[] json = values.write(RANGE);
+
+        assertThat(json).asString(UTF_8).contains("\"end_\":10");
+        assertThat(values.read(json, null)[0]).isEqualTo(RANGE);
     }
 
     @Test

@@ -137,7 +137,7 @@ public final class StateWriter {
      * Returns whether reading the output may fail, for example because it exceeds the decoding budget. This is an
      * estimate; only reading gives the exact result.
      */
-    public boolean mayBeTooExpensive(int length) {
+    public boolean mayBeUnreadable(int length) {
         if (isTrialReadRequested) {
             return true;
         }

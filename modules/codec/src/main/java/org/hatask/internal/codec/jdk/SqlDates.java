@@ -31,7 +31,7 @@ final class SqlDates {
                 (shapes, declared) -> new CompositeShape<Date>(
                         type.getName(),
                         type,
-                        date -> toParts(date.getTime()),
+                        date -> shapes.writesFormat1() ? new Object[] {date.getTime()} : toParts(date.getTime()),
                         parts -> factory.apply(toMillis(parts)),
                         shapes.position(long.class),
                         shapes.position(String.class)));
