@@ -11,6 +11,7 @@ import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.autoconfigure.properties.NamedProperties;
 import org.hatask.internal.autoconfigure.startup.HaDefaults;
 import org.hatask.internal.autoconfigure.startup.HaVersions;
+import org.hatask.internal.autoconfigure.startup.OpenInViewCheck;
 import org.hatask.internal.autoconfigure.startup.UnusedResilience4j;
 import org.hatask.internal.autoconfigure.store.ClusterAccess;
 import org.hatask.internal.autoconfigure.store.DurableListenerFactory;
@@ -26,7 +27,7 @@ import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.TaskStoreAccess;
 import org.hatask.internal.durable.transaction.Transaction;
-import org.hatask.internal.durable.transaction.TransactionWarning;
+import org.hatask.internal.durable.transaction.TransactionCheck;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.execute.TaskExecutor;
@@ -110,7 +111,7 @@ public class HaAutoConfiguration {
                 beans,
                 () -> beans.getBean(HaProperties.class).definitionFactory(environment),
                 () -> beans.getBean(Engine.class)
-                        .services(beans.getBean(DurableTasks.class), new TransactionWarning(testSupport(beans))),
+                        .services(beans.getBean(DurableTasks.class), new TransactionCheck(testSupport(beans), beans)),
                 () -> HaDefaults.isStandalone(environment));
     }
 
@@ -234,6 +235,12 @@ public class HaAutoConfiguration {
                 new NamedProperties(properties, context.getEnvironment()),
                 properties.durable().onFailure());
         return new Engine(cluster, access.keys(), access.network(), registrar, components, testSupport(beans), context);
+    }
+
+    /** Follows the engine, which collects the tasks, because Spring calls the beans in the order of their definitions. */
+    @Bean
+    OpenInViewCheck haOpenInViewCheck(ConfigurableListableBeanFactory beans, Environment environment, Engine engine) {
+        return new OpenInViewCheck(beans, environment, engine::tasks);
     }
 
     @Bean

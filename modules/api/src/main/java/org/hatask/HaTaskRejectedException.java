@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The task has {@link OffRole#REJECT}, and the calling node does not have the role.
  *   <li>The call would block an event loop or cause a deadlock.
  *   <li>A direct call would bypass the {@link Limit} of a scheduled task.
+ *   <li>A direct call of a {@code @Transactional} task would commit apart from its caller's writable transaction.
  *   <li>A durable task has expired or was {@linkplain TaskState#PARKED parked}.
  * </ul>
  *

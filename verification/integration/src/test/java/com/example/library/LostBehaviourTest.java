@@ -1,6 +1,7 @@
 package com.example.library;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.context.ContextRegistry;
@@ -24,6 +25,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.mock.web.MockHttpServletRequest;
@@ -33,6 +35,7 @@ import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
@@ -94,6 +97,11 @@ class LostBehaviourTest {
             return Mono.just("reserved");
         }
 
+        @Transactional("reactive")
+        public Mono<String> borrow() {
+            return Mono.just("borrowed");
+        }
+
         public Reader reader() {
             return READER.get();
         }
@@ -102,7 +110,19 @@ class LostBehaviourTest {
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @AutoConfigurationPackage
+    @EnableTransactionManagement
     static class Application {
+
+        @Bean
+        @Primary
+        DataSourceTransactionManager archive() {
+            return new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:lost-archive"));
+        }
+
+        @Bean
+        ReactiveTransactions reactive() {
+            return new ReactiveTransactions();
+        }
 
         @Bean
         Desk desk() {
@@ -115,7 +135,12 @@ class LostBehaviourTest {
 
         @Override
         protected Object doGetTransaction(TransactionSynchronizationManager manager) {
-            return new Object();
+            return manager.isActualTransactionActive();
+        }
+
+        @Override
+        protected boolean isExistingTransaction(Object transaction) {
+            return (Boolean) transaction;
         }
 
         @Override
@@ -262,6 +287,14 @@ class LostBehaviourTest {
                 .transactional(desk.reserve())
                 .block();
         assertThat(output).contains("Task desk.reserve is called inside a writing transaction");
+    }
+
+    @Test
+    void aCallThatWouldHaveJoinedAWritingReactiveTransactionIsRefused() {
+        assertThat(desk.borrow().block()).isEqualTo("borrowed");
+        assertThatThrownBy(
+                        TransactionalOperator.create(new ReactiveTransactions()).transactional(desk.borrow())::block)
+                .hasMessageContaining("Task desk.borrow was not started");
     }
 
     @Test

@@ -38,8 +38,8 @@ public record TransactionalCall(RunningAttempt running, Object advice, MethodInv
                 || attempt().task().signature().isSuspending();
     }
 
-    /** Records that the transaction commits before the returned future is complete, so that a later failure causes a warning. */
-    public void markIfUnfinished(@Nullable Object returned) {
+    /** Records that a direct call commits before its future is complete, so that a later failure causes a warning. */
+    private void markIfUnfinished(@Nullable Object returned) {
         if (returned instanceof Future<?> future
                 && !future.isDone()
                 && TransactionSynchronizationManager.isActualTransactionActive()

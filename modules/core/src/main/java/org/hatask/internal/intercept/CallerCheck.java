@@ -10,11 +10,11 @@ import reactor.util.context.ContextView;
  */
 public interface CallerCheck {
 
-    /** Checks the state of the current thread, which is about to call the task. */
+    /** Checks the state of the current thread, which is about to call the task. An exception refuses the call. */
     void beforeCall(TaskDefinition task);
 
     /**
-     * Runs on the same thread after the dispatcher has returned or thrown, unless the task is durable. Also runs,
+     * Runs on the same thread after the call has returned or thrown, unless the task is durable. Also runs,
      * without {@link #beforeCall}, if the call is skipped or rejected because this node lacks the role.
      *
      * @param result the result, which is a future for an asynchronous task; null unless {@code returned}

@@ -225,15 +225,14 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 && (task.isDurable() || !task.signature().async())) {
             throw blockingCallError(task);
         }
-        for (CallerCheck check : services.checks()) {
-            check.beforeCall(task);
-        }
         if (task.isDurable()) {
+            beforeCall(task, services);
             return services.durable().call(task, arguments(task, invocation));
         }
         Object result = null;
         boolean returned = false;
         try {
+            beforeCall(task, services);
             result = task.signature().async()
                     ? services.dispatcher().callAsync(task, arguments(task, invocation))
                     : services.dispatcher().call(task, arguments(task, invocation));
@@ -243,6 +242,12 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             for (CallerCheck check : services.checks()) {
                 check.afterCall(task, returned, result);
             }
+        }
+    }
+
+    private static void beforeCall(TaskDefinition task, Services services) {
+        for (CallerCheck check : services.checks()) {
+            check.beforeCall(task);
         }
     }
 

@@ -2,6 +2,7 @@ package org.hatask.integration.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.ArgumentMatchers.anyString;
 import static org.mockito.Mockito.doAnswer;
@@ -16,8 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.support.EachGeneration;
@@ -38,6 +41,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.TestPropertySource;
@@ -104,6 +108,30 @@ class ExistingTestsTest {
         }
     }
 
+    static class Shop {
+
+        @Transactional
+        public int writing(IntSupplier work) {
+            return work.getAsInt();
+        }
+
+        @Transactional(readOnly = true)
+        public int reading(IntSupplier work) {
+            return work.getAsInt();
+        }
+    }
+
+    static class Deliveries {
+
+        @Autowired
+        private Stock stock;
+
+        @HaTask
+        public int receive() {
+            return stock.add(1);
+        }
+    }
+
     static class Prices {
         @HaTask
         public int of(String article) {
@@ -113,6 +141,7 @@ class ExistingTestsTest {
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
+    @Import({Shop.class, Deliveries.class})
     static class Application {
 
         @Bean
@@ -168,6 +197,13 @@ class ExistingTestsTest {
                     .perform(get("/add"))
                     .andExpect(content().string("total 8"));
             assertThat(output).doesNotContain("inside a writing transaction", "holds a connection");
+        }
+
+        @Test
+        void aCallIsRefusedOnlyIfProductionWouldRefuseIt(@Autowired Shop shop, @Autowired Deliveries deliveries) {
+            assertThat(shop.reading(() -> stock.add(1))).isEqualTo(6);
+            assertThat(shop.writing(deliveries::receive)).isEqualTo(7);
+            assertThatThrownBy(() -> shop.writing(() -> stock.add(1))).isInstanceOf(HaTaskRejectedException.class);
         }
 
         @Test

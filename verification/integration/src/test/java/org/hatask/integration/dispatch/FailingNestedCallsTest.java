@@ -41,6 +41,7 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.function.ThrowingSupplier;
@@ -131,7 +132,7 @@ class FailingNestedCallsTest {
         }
 
         @HaTask(timeout = "2s")
-        @Transactional
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
         public void innerTransaction(@TaskKey String key) {}
 
         @HaTask(timeout = "1s")

@@ -252,7 +252,6 @@ class SameOnEveryNodeTest {
         }
 
         @HaTask
-        @Transactional
         public void write(String entry) {
             database.update("insert into ledger values (?)", entry);
         }

@@ -219,7 +219,7 @@ class StepsTest {
             once();
         }
 
-        @HaTask(name = "failsLater", delivery = Delivery.DURABLE)
+        @HaTask(name = "failsLater")
         @Transactional
         public CompletableFuture<Void> failsLater() {
             CompletableFuture<Void> result = new CompletableFuture<>();

@@ -42,4 +42,17 @@ public final class FailureText {
         }
         return message;
     }
+
+    /** Describes the failure of a future that was still pending when the transaction of its task committed. */
+    public static String afterCommit(Outcome outcome) {
+        String cause = outcome instanceof Outcome.Failed failed
+                ? of(failed.error())
+                : outcome instanceof Outcome.Unknown unknown
+                        ? "The future did not complete: " + unknown.reason()
+                        : "The future was snoozed or cancelled";
+        String note = " (Not retried: the task's transaction reached its commit before the returned future was"
+                + " complete, so a retry, also by hand, would repeat its changes. To retry the asynchronous work,"
+                + " move it to a task without a writable @Transactional.)";
+        return OneLine.of(cause, TaskFailure.MAX_MESSAGE - note.length()) + note;
+    }
 }

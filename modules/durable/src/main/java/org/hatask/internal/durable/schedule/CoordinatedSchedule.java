@@ -233,6 +233,11 @@ record CoordinatedSchedule(
                 now);
     }
 
+    /** Ends the run as failed, whatever its retry allows. */
+    CoordinatedSchedule afterFinalFailure(TaskDefinition definition, String error, Instant now) {
+        return afterFailure(definition, RetryPolicy.forRuns(definition.retry()), 1, error, now);
+    }
+
     private RetryPolicy retryPolicy(TaskDefinition definition, Outcome outcome) {
         RetryPolicy policy = RetryPolicy.forRuns(definition.retry());
         return outcome instanceof Outcome.Failed failed && DatabaseOutages.isReadOnly(failed)

@@ -44,7 +44,6 @@ import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.IndependentActions;
 import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.RetryLog;
-import org.hatask.internal.execute.TransactionHook;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.Timeouts;
@@ -256,6 +255,9 @@ public final class CoordinatedScheduler implements AutoCloseable {
             return excused ? schedule.withStoppingOwner() : schedule;
         }
         Outcome outcome = own.outcome().join();
+        if (own.journal().transactions().hasCommittedBeforeResult() && !(outcome instanceof Outcome.Succeeded)) {
+            return schedule.afterFinalFailure(task, FailureText.afterCommit(outcome), now);
+        }
         if (shuttingDown
                 && outcome instanceof Outcome.Failed failed
                 && (failed.mayBeCausedByShutdown()
@@ -482,6 +484,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
         private final String storeAdvice;
         private volatile @Nullable LogContext logContext;
 
+        private final RunWithoutStore transactions = new RunWithoutStore();
+
         RunJournal(Instant planned, String storeAdvice) {
             this.planned = planned;
             this.storeAdvice = storeAdvice;
@@ -498,8 +502,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
         }
 
         @Override
-        public TransactionHook transactions() {
-            return new RunWithoutStore();
+        public RunWithoutStore transactions() {
+            return transactions;
         }
 
         @Override

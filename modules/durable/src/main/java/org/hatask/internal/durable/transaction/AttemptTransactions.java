@@ -104,9 +104,9 @@ public final class AttemptTransactions implements TransactionHook {
             return call.invocation().proceed();
         }
         boolean guarded = guard();
-        if (guarded && success != null) {
+        if (guarded && (success != null || claim.hasCommittedBeforeResult())) {
             throw new IllegalStateException("Task " + call.attempt()
-                    + " has already committed its success, so advice cannot call its method again.");
+                    + " has already committed its changes, so advice cannot call its method again.");
         }
         Object returned;
         try {
@@ -116,7 +116,7 @@ public final class AttemptTransactions implements TransactionHook {
             RollbackRule.afterException(call, e);
             throw e;
         }
-        Outcome.Succeeded outcome = RollbackRule.afterReturn(call, returned);
+        Outcome.Succeeded outcome = RollbackRule.afterReturn(call, returned, claim::markCommittedBeforeResult);
         if (guarded && outcome != null) {
             call.sealChildren();
             Objects.requireNonNull(join()).succeed(call, outcome);

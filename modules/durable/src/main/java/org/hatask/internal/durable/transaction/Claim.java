@@ -11,6 +11,12 @@ public interface Claim {
     /** Records that the attempt uses a transaction, a checkpoint or a batch in the store. */
     void markRecordsState();
 
+    /** Records that the method's transaction has committed, or may have, while the returned future was pending. */
+    void markCommittedBeforeResult();
+
+    /** Returns whether another attempt would repeat the changes of {@linkplain #markCommittedBeforeResult such a transaction}. */
+    boolean hasCommittedBeforeResult();
+
     /** Returns the number of the last checkpoint that the attempt has committed together with its work, or 0. */
     long checkpointNo();
 

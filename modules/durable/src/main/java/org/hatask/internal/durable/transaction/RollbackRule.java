@@ -29,9 +29,11 @@ final class RollbackRule {
     /**
      * Examines the return value of the method. Throws if the attempt was stopped, and treats a failed future like an exception.
      *
+     * @param onCommitBeforeResult runs if the returned future is pending, and the writing transaction then commits or may have committed
      * @return the success of the attempt; null if the method has returned a future that has not succeeded
      */
-    static Outcome.@Nullable Succeeded afterReturn(TransactionalCall call, @Nullable Object returned)
+    static Outcome.@Nullable Succeeded afterReturn(
+            TransactionalCall call, @Nullable Object returned, Runnable onCommitBeforeResult)
             throws InterruptedException {
         try {
             call.requireNotStopped();
@@ -42,8 +44,16 @@ final class RollbackRule {
         if (!(call.attempt().task().signature().async() && returned instanceof Future<?> future)) {
             return new Outcome.Succeeded(returned);
         }
-        if (!future.isDone() || future.isCancelled()) {
-            call.markIfUnfinished(returned);
+        if (!future.isDone()) {
+            // The transaction cannot wait for the future, because a task that it has submitted starts only after the
+            // commit.
+            if (Transaction.isWriting()) {
+                Transaction.onCompletion(completion -> {
+                    if (completion != Transaction.Completion.ROLLED_BACK) {
+                        onCommitBeforeResult.run();
+                    }
+                });
+            }
             return null;
         }
         try {
@@ -51,6 +61,9 @@ final class RollbackRule {
         } catch (ExecutionException e) {
             afterException(call, Objects.requireNonNullElse(e.getCause(), e));
             return null;
+        } catch (CancellationException e) {
+            afterException(call, e);
+            throw e;
         }
     }
 

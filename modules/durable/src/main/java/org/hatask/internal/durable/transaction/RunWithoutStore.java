@@ -4,8 +4,15 @@ import org.hatask.internal.execute.TransactionHook;
 import org.hatask.internal.execute.TransactionalCall;
 import org.jspecify.annotations.Nullable;
 
-/** Applies only the {@link RollbackRule}, to a scheduled run on a node without a task store. Stateless. */
+/** Applies only the {@link RollbackRule}, to one attempt of a scheduled run on a node without a task store. Thread-safe. */
 public final class RunWithoutStore implements TransactionHook {
+
+    private volatile boolean committedBeforeResult;
+
+    /** See {@link Claim#hasCommittedBeforeResult}. */
+    public boolean hasCommittedBeforeResult() {
+        return committedBeforeResult;
+    }
 
     @Override
     public @Nullable Object invoke(TransactionalCall call) throws Throwable {
@@ -19,7 +26,7 @@ public final class RunWithoutStore implements TransactionHook {
             RollbackRule.afterException(call, e);
             throw e;
         }
-        RollbackRule.afterReturn(call, returned);
+        RollbackRule.afterReturn(call, returned, () -> committedBeforeResult = true);
         return returned;
     }
 }

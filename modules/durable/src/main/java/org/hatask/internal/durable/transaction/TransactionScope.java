@@ -149,6 +149,12 @@ public final class TransactionScope implements TransactionSynchronization {
         return isOpen() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     }
 
+    /** Returns whether the calling thread runs the callbacks after the commit of a transaction whose start was not observed. */
+    static boolean isAfterUnobservedCommit() {
+        TransactionScope scope = current();
+        return (scope == null || scope.resourceKeys == null) && isCalledFrom(AFTER_COMPLETION_METHODS);
+    }
+
     static boolean isWriting(ContextView context) {
         TransactionContext transaction = context.getOrDefault(TransactionContext.class, null);
         return transaction != null

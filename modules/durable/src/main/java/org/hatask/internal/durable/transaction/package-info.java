@@ -36,7 +36,8 @@
  *
  * <p>Without a committed success, the worker stores the outcome itself, as for a task without a transaction. It also does so after a
  * transaction that the store cannot join, after a reactive one, and for a future that was unfinished at the commit. A crash between the two
- * commits can then repeat the work. A scheduled run without a task store gets only the rollback, from {@code RunWithoutStore}.
+ * commits can then repeat the work. Any other end of such a future is final, because the {@code Claim} records the commit.
+ * A scheduled run without a task store gets only the rollback, from {@code RunWithoutStore}.
  *
  * <h2>A checkpoint</h2>
  *
@@ -61,7 +62,7 @@
  * </ul>
  *
  * <p>{@code TransactionResult} refuses to wait for the result before the completion. A direct call never joins the caller's transaction,
- * which {@code TransactionWarning} logs.
+ * so {@code TransactionCheck} refuses or logs it.
  *
  * <p>A cancellation joins the same transactions as a submission. See {@code TaskCancellation} in the JDBC module.
  *

@@ -69,6 +69,7 @@ public final class ClaimedTask implements Claim {
     private volatile long startNanos;
     private volatile boolean outOfMemory;
     private volatile boolean recordsState;
+    private volatile boolean committedBeforeResult;
     private volatile boolean lostCheckpoint;
     private volatile boolean advanced;
     private volatile @Nullable Duration schedulePeriod;
@@ -199,6 +200,16 @@ public final class ClaimedTask implements Claim {
     @Override
     public void markRecordsState() {
         recordsState = true;
+    }
+
+    @Override
+    public void markCommittedBeforeResult() {
+        committedBeforeResult = true;
+    }
+
+    @Override
+    public boolean hasCommittedBeforeResult() {
+        return committedBeforeResult;
     }
 
     /** Records the latest step that has thrown. If the exception also passes the enclosing steps, the innermost step stays. */

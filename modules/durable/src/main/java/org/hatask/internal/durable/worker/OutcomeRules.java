@@ -126,6 +126,12 @@ final class OutcomeRules {
         if (outcome instanceof Outcome.Succeeded succeeded) {
             return successTransition(task, succeeded);
         }
+        if (claimed.hasCommittedBeforeResult()) {
+            UnaryOperator<TaskRecord> failure = failureAfterCommit(task, outcome);
+            return record -> outcome instanceof Outcome.Cancelled && record.cancelRequested()
+                    ? Transitions.markCancelled(record, clock.instant())
+                    : failure.apply(record);
+        }
         if (outcome instanceof Outcome.Snoozed snoozed) {
             return record -> Transitions.snooze(record, clock.instant(), snoozed.delay(), snoozed.reason());
         }
@@ -189,7 +195,10 @@ final class OutcomeRules {
     @Nullable
     Outcome afterShutdownRule(ClaimedTask claimed, @Nullable Outcome outcome, BooleanSupplier hasStoredStep) {
         StopReason reason = stopReason.get();
-        if (reason == StopReason.NONE || !(outcome instanceof Outcome.Failed failed) || claimed.isOrdinary(failed)) {
+        if (reason == StopReason.NONE
+                || !(outcome instanceof Outcome.Failed failed)
+                || claimed.isOrdinary(failed)
+                || claimed.hasCommittedBeforeResult()) {
             return outcome;
         }
         // An exception outside the steps has passed the catch blocks, which may have undone a stored step.
@@ -233,9 +242,22 @@ final class OutcomeRules {
 
     /** Returns the transition for a lost attempt, which counts towards the parking limit. */
     UnaryOperator<TaskRecord> lostTransition(ClaimedTask claimed, String reason) {
+        if (claimed.hasCommittedBeforeResult()) {
+            return failureAfterCommit(claimed.task(), new Outcome.Unknown(reason, false));
+        }
         return record -> claimed.hasAdvanced()
                 ? Transitions.markLostAdvancing(record, clock.instant(), reason, TaskSupervisor.DEATHS_TO_PARK)
                 : Transitions.markLost(record, clock.instant(), reason, TaskSupervisor.DEATHS_TO_PARK);
+    }
+
+    /** Fails the task for good, because each further attempt would repeat the changes that this attempt has committed. */
+    private UnaryOperator<TaskRecord> failureAfterCommit(TaskDefinition task, Outcome outcome) {
+        TaskFailure.Kind kind = outcome instanceof Outcome.Unknown unknown
+                ? unknown.timedOut() ? TaskFailure.Kind.TIMED_OUT : TaskFailure.Kind.OUTCOME_UNKNOWN
+                : TaskFailure.Kind.THREW;
+        String error = outcome instanceof Outcome.Failed failed ? text(codec.writeErrorForStore(task, failed)) : null;
+        TaskFailure failure = new TaskFailure(kind, FailureText.afterCommit(outcome), error);
+        return record -> Transitions.markFailed(record, clock.instant(), failure, null);
     }
 
     private UnaryOperator<TaskRecord> successTransition(TaskDefinition task, Outcome.Succeeded succeeded) {

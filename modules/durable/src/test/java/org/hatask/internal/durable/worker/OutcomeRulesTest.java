@@ -147,6 +147,23 @@ class OutcomeRulesTest {
     }
 
     @Test
+    void noOutcomeRepeatsATaskWhoseTransactionHasCommittedBeforeItsResult() {
+        ClaimedTask claimed = claimed(INVOICE, running());
+        claimed.markCommittedBeforeResult();
+        Outcome snoozed = new Outcome.Snoozed(Duration.ZERO, "not ready");
+
+        assertThat(List.of(THREW, OUTAGE, FENCED, UNREADABLE, TIMED_OUT, INTERRUPTED, snoozed, nestedCall(Reason.LOST)))
+                .map(outcome -> after(claimed, outcome))
+                .allMatch(ended -> ended.state() == TaskState.FAILED)
+                .allMatch(ended -> ended.failure().message().contains("would repeat its changes"));
+        assertThat(rules.lostTransition(claimed, "Stopped.").apply(running()).state())
+                .isEqualTo(TaskState.FAILED);
+        assertThat(after(claimed, new Outcome.Succeeded("done")).state()).isEqualTo(TaskState.SUCCEEDED);
+        stopReason = StopReason.SHUTDOWN;
+        assertThat(isInterruption(claimed, THREW, false)).isFalse();
+    }
+
+    @Test
     void aSuccessStoresItsResult() {
         TaskRecord done = after(running(), new Outcome.Succeeded("done"));
 

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -33,9 +34,12 @@ import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -46,6 +50,8 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Tests how scheduled methods may be called, and what their failed attempts commit. */
 @HaClusterTest(nodes = 0, classes = ScheduledMethodsTest.Application.class)
@@ -79,6 +85,21 @@ class ScheduledMethodsTest {
             if (attempt == 1) {
                 catchThrowable(new CountDownLatch(1)::await);
             }
+        }
+
+        @Scheduled(cron = "${book.cron:-}", zone = "UTC")
+        @HaTask(name = "pending", retry = @Retry(delay = "1ms"))
+        @Transactional
+        public CompletableFuture<Void> pending() {
+            JDBC.update("INSERT INTO booking VALUES (?)", -TaskContext.current().attempt());
+            CompletableFuture<Void> result = new CompletableFuture<>();
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    result.completeExceptionally(new IOException());
+                }
+            });
+            return result;
         }
 
         @Scheduled(cron = "@daily")
@@ -143,14 +164,16 @@ class ScheduledMethodsTest {
     }
 
     @Test
-    void failedAttemptsRollBackWithoutATaskStoreButADirectCallFollowsSpring(HaTestCluster cluster) {
+    @ExtendWith(OutputCaptureExtension.class)
+    void failedAttemptsRollBackWithoutATaskStoreButADirectCallFollowsSpring(HaTestCluster cluster, CapturedOutput log) {
         JDBC.execute("CREATE TABLE booking (attempt INT)");
         HaTestNode node = cluster.add("n1", "ha.task-store.type=none", "book.cron=" + DailyCron.EXPRESSION);
 
         cluster.moveClock(Duration.ofDays(1));
         await().atMost(TestNodes.TIMEOUT)
                 .until(() -> bookings().contains(3) && bookings().stream().anyMatch(attempt -> attempt > 10));
-        assertThat(bookings()).doesNotContain(1, 2, 10);
+        await().atMost(TestNodes.TIMEOUT).until(() -> log.toString().contains("would repeat its changes"));
+        assertThat(bookings()).contains(-1).doesNotContain(1, 2, 10, -2);
 
         assertThat(catchThrowable(node.bean(Jobs.class)::book)).isNull();
         assertThat(bookings()).contains(1, 2);

@@ -50,7 +50,7 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 @Configuration(proxyBeanMethods = false)
 @WithoutLogin
 @EnableScheduling
-@Import({CommitApplication.Tasks.class, CommitApplication.OnClass.class})
+@Import({CommitApplication.Tasks.class, CommitApplication.OnClass.class, CommitApplication.Direct.class})
 class CommitApplication {
 
     static final Map<String, Callable<CompletableFuture<String>>> BODIES = new ConcurrentHashMap<>();
@@ -193,9 +193,15 @@ class CommitApplication {
             BODIES.get(id).call();
         }
 
-        @HaTask(name = "future", delivery = Delivery.DURABLE)
+        @HaTask(name = "future", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
         @Transactional
         public CompletableFuture<String> future(String id) throws Exception {
+            return BODIES.get(id).call();
+        }
+
+        @HaTask(name = "readingFuture", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
+        @Transactional(readOnly = true)
+        public CompletableFuture<String> readingFuture(String id) throws Exception {
             return BODIES.get(id).call();
         }
 
@@ -230,6 +236,41 @@ class CommitApplication {
         public void scheduled() throws Exception {
             BODIES.get("scheduled").call();
         }
+    }
+
+    @HaTask
+    @Transactional
+    static class Direct {
+
+        public void onClass() {}
+
+        public CompletableFuture<Void> future() {
+            return CompletableFuture.completedFuture(null);
+        }
+
+        @jakarta.transaction.Transactional
+        public void jakarta() {}
+
+        @Transactional(propagation = Propagation.NESTED)
+        public void nested() {}
+
+        @Transactional(propagation = Propagation.SUPPORTS)
+        public void supports() {}
+
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public void separate() {}
+
+        @Transactional(propagation = Propagation.NOT_SUPPORTED)
+        public void pure() {}
+
+        @Transactional(readOnly = true)
+        public void reading() {}
+
+        @Transactional("other")
+        public void other() {}
+
+        @Transactional("jpa")
+        public void jpa() {}
     }
 
     @Bean

@@ -22,6 +22,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.hatask.BatchState;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.SnoozeException;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
@@ -40,7 +41,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Adds the cases that do not depend on the database. */
 @HaClusterTest(nodes = 0, classes = CommitApplication.class)
@@ -73,6 +79,30 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
                 new Case("a failed future", "future", FAILED, "", () -> {
                     write("a");
                     returned = CompletableFuture.failedFuture(new IllegalStateException());
+                }),
+                new Case("a cancelled future", "future", FAILED, "", () -> {
+                    write("a");
+                    returned = new CompletableFuture<>();
+                    returned.cancel(false);
+                }),
+                new Case("a pending future and a lost response", "future", FAILED, "a", () -> {
+                    write("a");
+                    returned = new CompletableFuture<>();
+                    loseResponseOnce();
+                }),
+                new Case("a pending future after a rollback", "future", FAILED, "try try", () -> {
+                    write(outside, "try");
+                    failFutureAfterTransaction();
+                    TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
+                }),
+                new Case("a pending future of a read-only task", "readingFuture", FAILED, "try try", () -> {
+                    write(outside, "try");
+                    failFutureAfterTransaction();
+                }),
+                new Case("the future of a task that starts after the commit", "future", SUCCEEDED, "a mail", () -> {
+                    write("a");
+                    returned = tasks.result(submit("plain", () -> write("mail")), Void.class)
+                            .thenApply(none -> "sent");
                 }),
                 new Case("an unchecked exception", "plain", FAILED, "", () -> {
                     write("a");
@@ -270,6 +300,72 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
 
         assertEnds(id, SUCCEEDED, "SUCCEEDED");
         assertThat(tasks.result(id, String.class)).succeedsWithin(LONG).isEqualTo("result");
+    }
+
+    @Test
+    void aFutureThatFailsAfterTheCommitIsNotRetried() {
+        String id = submit("future", () -> {
+            write("credit");
+            failFutureAfterTransaction();
+        });
+
+        assertEnds(id, FAILED, "credit");
+        assertThat(tasks.find(id).orElseThrow().error()).contains("the mailbox is full", "would repeat its changes");
+        assertThat(tasks.result(id, String.class))
+                .failsWithin(LONG)
+                .withThrowableThat()
+                .withCauseInstanceOf(IOException.class);
+    }
+
+    private void failFutureAfterTransaction() {
+        CompletableFuture<String> pending = new CompletableFuture<>();
+        returned = pending;
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                pending.completeExceptionally(new IOException("the mailbox is full"));
+            }
+        });
+    }
+
+    @Test
+    void aDirectCallIsRefusedIfItWouldHaveJoinedTheWritableTransaction() {
+        CommitApplication.Direct direct = node.getBean(CommitApplication.Direct.class);
+
+        inNewTransaction(() -> {
+            write("debit");
+            List.<Runnable>of(direct::onClass, direct::future, direct::jakarta, direct::nested, direct::supports)
+                    .forEach(H2CommitBoundaryTest::assertRefused);
+            in("other", PROPAGATION_REQUIRED, () -> assertRefused(direct::onClass));
+        });
+        in("jpa", PROPAGATION_REQUIRED, () -> assertRefused(direct::jpa));
+
+        assertEffects("debit");
+    }
+
+    private static void assertRefused(Runnable call) {
+        assertThatThrownBy(call::run)
+                .isInstanceOf(HaTaskRejectedException.class)
+                .hasMessageContainingAll("is called inside a writable transaction", "REQUIRES_NEW");
+    }
+
+    @Test
+    void aDirectCallThatWouldNotHaveJoinedAWritableTransactionRuns() {
+        CommitApplication.Direct direct = node.getBean(CommitApplication.Direct.class);
+        TransactionTemplate reading = new TransactionTemplate(node.getBean(PlatformTransactionManager.class));
+        reading.setReadOnly(true);
+
+        reading.executeWithoutResult(status -> direct.onClass());
+        in("other", PROPAGATION_REQUIRED, direct::onClass);
+        inNewTransaction(() -> {
+            List.<Runnable>of(direct::separate, direct::pure, direct::reading, direct::other)
+                    .forEach(Runnable::run);
+            afterCommit(direct::onClass);
+        });
+        new TransactionTemplate(new JdbcTransactionManager(jdbc.getDataSource())).executeWithoutResult(status -> {
+            assertRefused(direct::onClass);
+            afterCommit(direct::onClass);
+        });
     }
 
     @Test

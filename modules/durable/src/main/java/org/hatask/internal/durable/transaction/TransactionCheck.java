@@ -5,41 +5,54 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.intercept.CallerCheck;
 import org.hatask.internal.proxy.TestSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.function.SingletonSupplier;
 import reactor.util.context.ContextView;
 
 /**
- * Warns of a direct call from inside a writing transaction, and of one whose caller holds a database connection. Without {@code @HaTask},
- * the method would usually have shared both. Each warning is logged once per task. Thread-safe.
+ * Refuses a direct call whose {@code @Transactional} {@linkplain JoinRule would have joined} the caller's writing transaction. Warns once
+ * per task of other direct calls in such a transaction, and of a caller that holds a database connection. Thread-safe.
  */
-public final class TransactionWarning implements CallerCheck {
+public final class TransactionCheck implements CallerCheck {
 
-    private static final Logger log = LoggerFactory.getLogger(TransactionWarning.class);
+    private static final Logger log = LoggerFactory.getLogger(TransactionCheck.class);
 
     private final TestSupport tests;
     private final Set<String> checkedTasks = ConcurrentHashMap.newKeySet();
     private final Set<String> tasksCalledWithConnection = ConcurrentHashMap.newKeySet();
 
-    public TransactionWarning(TestSupport tests) {
+    /** Used only in a transaction, because spring-tx is optional. */
+    private final Supplier<JoinRule> rule;
+
+    public TransactionCheck(TestSupport tests, ListableBeanFactory beans) {
         this.tests = tests;
+        this.rule = SingletonSupplier.of(() -> new JoinRule(beans));
     }
 
     @Override
     public void beforeCall(TaskDefinition task) {
-        if (task.isDurable() || tests.isInTestTransaction()) {
+        if (task.isDurable()) {
+            return;
+        }
+        if (tests.isInTestTransaction()) {
+            refuseIf(rule.get().wouldJoinWithoutTest(task), task);
             return;
         }
         if (Transaction.isWriting()) {
+            refuseIf(rule.get().wouldJoin(task), task);
             reportTransaction(task);
         }
         try {
@@ -53,7 +66,22 @@ public final class TransactionWarning implements CallerCheck {
     @Override
     public void beforeSubscription(TaskDefinition task, ContextView context) {
         if (!task.isDurable() && Transaction.isWriting(context)) {
+            refuseIf(rule.get().wouldJoin(task, context), task);
             reportTransaction(task);
+        }
+    }
+
+    private static void refuseIf(boolean wouldJoin, TaskDefinition task) {
+        if (wouldJoin) {
+            throw new HaTaskRejectedException(
+                    "Task " + task + " was not started: it is @Transactional and is called inside a writable"
+                            + " transaction, which a task cannot join. Its changes would stay if the caller rolls"
+                            + " back. To commit both together, move @HaTask to the method that starts the transaction."
+                            + " To run the task only after the commit, set delivery = DURABLE. If a separate commit is"
+                            + " meant, give the task @Transactional(propagation = REQUIRES_NEW), or NOT_SUPPORTED if"
+                            + " it writes nothing.",
+                    task.name(),
+                    null);
         }
     }
 
