@@ -25,6 +25,10 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.projectreactor</groupId>
+      <artifactId>reactor-core</artifactId>
+    </dependency>
     <!-- Only CandidateRequest and CandidateSupplier use it. Each starter provides the version for its Spring Boot. -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>

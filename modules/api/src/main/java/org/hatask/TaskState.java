@@ -21,7 +21,8 @@ public enum TaskState {
     /** The application or an operator has cancelled the task. This state is final. */
     CANCELLED,
     /**
-     * The task is suspended, because several nodes died while executing it. An operator must retry or cancel it.
+     * The task is suspended, because several nodes died while executing it, or because it is unknown whether the transaction that submitted
+     * it has committed. An operator must retry or cancel it.
      */
     PARKED;
 

@@ -2,6 +2,7 @@ package org.hatask;
 
 import java.time.Duration;
 import java.time.Instant;
+import reactor.core.publisher.Mono;
 
 /**
  * Collects the options for the submission of one durable task. Obtain an instance from {@link HaTasks#prepare}. Nothing is stored
@@ -95,8 +96,10 @@ public interface TaskSubmission {
      * <p>In an open transaction, the task is stored only if the transaction commits. The task store joins the transaction if
      * it can. Otherwise the task is stored right after the commit, and the commit throws if that fails.
      *
-     * <p>A task that is stored after the commit is lost if the process dies in between, and is discarded if the outcome of the commit is
-     * unknown. A rollback to a savepoint discards the tasks that were submitted since that savepoint. If the transaction manager is not a
+     * <p>If a writable transaction is not joined, and the process dies during the commit or its outcome is unknown, the task is
+     * {@linkplain TaskState#PARKED parked}. This method cannot see a reactive transaction, so use {@link #submitReactive} there.
+     *
+     * <p>A rollback to a savepoint discards the tasks that were submitted since that savepoint. If the transaction manager is not a
      * bean, a task that is submitted in {@code afterCommit} is stored only when that callback has returned, and a transaction that starts
      * inside a callback is not joined.
      *
@@ -110,4 +113,15 @@ public interface TaskSubmission {
      *     {@link StoreUnavailableException} may be unknown
      */
     DurableTask submit();
+
+    /**
+     * Returns a Mono that submits the task for each subscription, with the user of Reactor's context. The Mono never blocks an event loop.
+     *
+     * <p>In a reactive transaction, the Mono completes at once, and the task is stored only if the transaction commits. Delays count from
+     * the commit, and an error of {@link #submit} fails the commit. A failure after the commit parks the task, and is not signalled.
+     * Without a reactive transaction, the Mono works like {@link #submit}.
+     *
+     * @return a Mono without a value. To find the task later, give it an {@linkplain #idempotencyKey idempotency key}
+     */
+    Mono<Void> submitReactive();
 }

@@ -2,10 +2,10 @@ package org.hatask.internal.autoconfigure.store;
 
 import java.lang.reflect.Method;
 import org.hatask.HaTask;
+import org.hatask.HaTasks;
 import org.hatask.internal.definition.InvalidTaskException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.DurableEventListener;
-import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.intercept.HaTaskBeanPostProcessor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -59,7 +59,7 @@ public final class DurableListenerFactory implements EventListenerFactory, Order
                     "Remove @HaTask to run the listener in the transaction, or remove the phase to run it after the commit.");
         }
         return new DurableEventListener(
-                task, type, method, phase, SingletonSupplier.of(() -> beans.getBean(TaskManager.class)));
+                task, type, method, phase, SingletonSupplier.of(() -> beans.getBean(HaTasks.class)));
     }
 
     private EventListenerFactory nextFactory(Method method) {

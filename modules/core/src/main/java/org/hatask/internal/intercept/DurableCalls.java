@@ -2,6 +2,7 @@ package org.hatask.internal.intercept;
 
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
+import reactor.util.context.ContextView;
 
 /**
  * Connects {@link HaTaskInterceptor} to the durable module, on which this module cannot depend. That module keeps calls
@@ -16,4 +17,11 @@ public interface DurableCalls {
      */
     @Nullable
     Object call(TaskDefinition task, @Nullable Object[] arguments);
+
+    /**
+     * Ties the call of a {@code suspend} function to the caller's reactive transaction, without blocking.
+     *
+     * @return false if there is no such transaction, so that {@link #call} must store the task
+     */
+    boolean callAtCommit(TaskDefinition task, @Nullable Object[] arguments, ContextView context);
 }

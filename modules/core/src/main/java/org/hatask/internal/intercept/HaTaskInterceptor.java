@@ -179,6 +179,12 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             TaskDefinition task, MethodInvocation invocation, Services services, ContextView context) {
         try {
             services.checks().forEach(check -> check.beforeSubscription(task, context));
+            if (task.isDurable()
+                    && (task.placement().offRole() == OffRole.FORWARD
+                            || unmetRequirement(task, invocation, services) == null)
+                    && services.durable().callAtCommit(task, arguments(task, invocation), context)) {
+                return Mono.empty();
+            }
             return dispatch(task, invocation, services) instanceof CompletableFuture<?> future
                     ? Mono.fromFuture(future)
                     : Mono.empty();
@@ -256,10 +262,11 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 "Task " + task + " was not started: it was called on the non-blocking thread "
                         + Thread.currentThread().getName() + ", which must not wait"
                         + (task.isDurable()
-                                ? " until a durable task is stored. Call the task on another thread, for example with"
+                                ? " until a durable task is stored. Use HaTasks.prepare(() -> …).submitReactive(), which"
+                                        + " also follows a reactive transaction."
                                 : " for a result. Let the method return a Mono or a CompletableFuture, or call the task on"
-                                        + " another thread, for example with")
-                        + " Mono.fromCallable(…).subscribeOn(Schedulers.boundedElastic()).",
+                                        + " another thread, for example with"
+                                        + " Mono.fromCallable(…).subscribeOn(Schedulers.boundedElastic())."),
                 task.name(),
                 null);
     }

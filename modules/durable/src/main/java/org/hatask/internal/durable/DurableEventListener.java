@@ -1,8 +1,8 @@
 package org.hatask.internal.durable;
 
 import java.lang.reflect.Method;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.hatask.HaTasks;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.durable.transaction.TransactionScope;
@@ -14,9 +14,7 @@ import org.springframework.context.event.ApplicationListenerMethodAdapter;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalApplicationListenerAdapter;
 import org.springframework.transaction.reactive.TransactionContext;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
-import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
+import reactor.util.context.Context;
 
 /**
  * Submits a durable task when its event is published, so that the task is stored in the publishing transaction.
@@ -32,8 +30,7 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
 
     private final String task;
     private final @Nullable TransactionPhase phase;
-    private final Supplier<TaskManager> manager;
-    private final AtomicBoolean warned = new AtomicBoolean();
+    private final Supplier<HaTasks> tasks;
 
     /**
      * Creates the listener.
@@ -46,11 +43,11 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
             Class<?> beanClass,
             Method method,
             @Nullable TransactionPhase phase,
-            Supplier<TaskManager> manager) {
+            Supplier<HaTasks> tasks) {
         super(task.signature().beanName(), beanClass, method);
         this.task = task.name();
         this.phase = phase;
-        this.manager = manager;
+        this.tasks = tasks;
     }
 
     /** Keeps the submission on the publisher's thread even if the application's multicaster has an executor. */
@@ -61,16 +58,16 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
 
     @Override
     public void onApplicationEvent(ApplicationEvent event) {
-        if (phase != null && event.getSource() instanceof TransactionContext && !Transaction.isOpen()) {
-            // The task store cannot join a reactive transaction.
-            warnNotAtomic();
-            processIn(phase == TransactionPhase.AFTER_COMPLETION ? phase : TransactionPhase.AFTER_COMMIT, event);
-            return;
-        }
-        if (phase == TransactionPhase.AFTER_COMPLETION && Transaction.isOpen()) {
+        TransactionContext reactive =
+                event.getSource() instanceof TransactionContext source && !Transaction.isOpen() ? source : null;
+        if (phase == TransactionPhase.AFTER_COMPLETION && (reactive != null || Transaction.isOpen())) {
             // A rollback discards the task.
             // This comes first, because the submission throws in a transaction that has already failed.
-            processIn(TransactionPhase.AFTER_ROLLBACK, event);
+            processAfterRollback(event, reactive != null);
+        }
+        if (reactive != null) {
+            submitReactive(event, Context.of(TransactionContext.class, reactive));
+            return;
         }
         try {
             processEvent(event);
@@ -81,32 +78,23 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
         }
     }
 
-    @Override
-    protected @Nullable Object doInvoke(@Nullable Object... arguments) {
-        if (!warned.get()
-                && Transaction.isOpen()
-                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-                && !manager.get().store().joinsTransaction()) {
-            warnNotAtomic();
-        }
-        return super.doInvoke(arguments);
-    }
-
-    private void processIn(TransactionPhase laterPhase, ApplicationEvent event) {
-        TransactionalApplicationListenerAdapter<ApplicationEvent> later =
-                new TransactionalApplicationListenerAdapter<>(this::processOffEventLoop);
-        later.setTransactionPhase(laterPhase);
+    private void processAfterRollback(ApplicationEvent event, boolean isReactive) {
+        TransactionalApplicationListenerAdapter<ApplicationEvent> later = new TransactionalApplicationListenerAdapter<>(
+                isReactive ? same -> submitReactive(same, Context.empty()) : this::processEvent);
+        later.setTransactionPhase(TransactionPhase.AFTER_ROLLBACK);
         later.onApplicationEvent(event);
     }
 
-    /** A reactive transaction completes on the event loop of its driver, which must not wait for the task store. */
-    private void processOffEventLoop(ApplicationEvent event) {
-        if (!Schedulers.isInNonBlockingThread()) {
-            processEvent(event);
+    /** In an open transaction, the subscription completes at once, and the commit reports a failure. */
+    private void submitReactive(ApplicationEvent event, Context context) {
+        @Nullable Object[] arguments = resolveArguments(event);
+        if (arguments == null || !shouldHandle(event)) {
             return;
         }
-        Mono.fromRunnable(() -> processEvent(event))
-                .subscribeOn(Schedulers.boundedElastic())
+        tasks.get()
+                .prepare(() -> doInvoke(arguments))
+                .submitReactive()
+                .contextWrite(context)
                 .subscribe(
                         null,
                         error -> log.error(
@@ -114,16 +102,5 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
                                         + " lost. Fix the cause, and publish the event again",
                                 task,
                                 error));
-    }
-
-    private void warnNotAtomic() {
-        if (!warned.getAndSet(true)) {
-            log.warn(
-                    "The events of the durable listener {} are stored after the publishing transaction has committed,"
-                            + " because the task store cannot join that transaction. An event is lost if the node dies"
-                            + " or the store fails between the commit and the submission. Use a JDBC or JPA transaction on the"
-                            + " data source of the task store (ha.task-store.data-source)",
-                    task);
-        }
     }
 }

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.BatchStatus;
 import org.hatask.DurableTask;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.HaTasks;
 import org.hatask.RemovalResult;
 import org.hatask.TaskState;
@@ -22,9 +23,11 @@ import org.hatask.internal.durable.submit.CallChecker;
 import org.hatask.internal.durable.submit.ResultDecoder;
 import org.hatask.internal.durable.submit.Submission;
 import org.hatask.internal.durable.submit.SubmitOptions;
+import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.intercept.DurableCalls;
 import org.hatask.internal.node.Engine;
 import org.jspecify.annotations.Nullable;
+import reactor.util.context.ContextView;
 
 /**
  * Implements {@link HaTasks} and the calls of durable task methods. Passes each request to the class for that job. Stateless.
@@ -55,14 +58,36 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) {
-        Submission submission = submitter.fromCurrentThread(
-                calls.checkInterceptedCall(task, arguments),
-                SubmitOptions.of(null, task.flow().priority()));
+        Submission submission = toSubmission(task, arguments);
         if (task.signature().async()) {
             return futures.submit(submission);
         }
         submitter.submitOrStage(List.of(submission));
         return null;
+    }
+
+    @Override
+    public boolean callAtCommit(TaskDefinition task, @Nullable Object[] arguments, ContextView context) {
+        if (!Transaction.isOpen(context)) {
+            return false;
+        }
+        if (!task.signature().async()) {
+            return submitter.submitAtCommit(toSubmission(task, arguments), context);
+        }
+        if (Transaction.isWriting(context)) {
+            throw new HaTaskRejectedException(
+                    "Task " + task + " was not submitted: its caller would wait for the result in a reactive transaction,"
+                            + " but the task may start only after the commit. Call the task after the transaction.",
+                    task.name(),
+                    null);
+        }
+        return false;
+    }
+
+    private Submission toSubmission(TaskDefinition task, @Nullable Object[] arguments) {
+        return submitter.fromCurrentThread(
+                calls.checkInterceptedCall(task, arguments),
+                SubmitOptions.of(null, task.flow().priority()));
     }
 
     @Override

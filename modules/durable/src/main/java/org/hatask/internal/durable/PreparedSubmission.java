@@ -13,6 +13,7 @@ import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.durable.submit.Submission;
 import org.hatask.internal.durable.submit.SubmitOptions;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
 
 /** Collects the application's options for one call, and keeps the context in which the call was prepared. A submission does not change the instance. Not thread-safe. */
 final class PreparedSubmission implements TaskSubmission {
@@ -106,6 +107,16 @@ final class PreparedSubmission implements TaskSubmission {
         return submitter.submitOrStage(List.of(toSubmission(true))).get(0).view();
     }
 
+    @Override
+    public Mono<Void> submitReactive() {
+        SubmitOptions options = options();
+        return submitter
+                .contexts()
+                .deferCall(subscriber ->
+                        submitter.submitReactive(submitter.fromCurrentThread(call, options, context, true), subscriber))
+                .then();
+    }
+
     /**
      * Returns the submission for {@link HaTasks#submitAll}. After a loop over tenants, the thread still has one of them, so a conflict is
      * expected. But another thread may have prepared the call with a default or an inherited value that the application never meant.
@@ -115,8 +126,10 @@ final class PreparedSubmission implements TaskSubmission {
     }
 
     private Submission toSubmission(boolean refusesConflict) {
-        SubmitOptions options =
-                new SubmitOptions(idempotencyKey, sharesKey, replacesWaiting, delay, startTime, timeToLive, priority);
-        return submitter.fromCurrentThread(call, options, context, refusesConflict);
+        return submitter.fromCurrentThread(call, options(), context, refusesConflict);
+    }
+
+    private SubmitOptions options() {
+        return new SubmitOptions(idempotencyKey, sharesKey, replacesWaiting, delay, startTime, timeToLive, priority);
     }
 }

@@ -5,8 +5,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -26,6 +28,9 @@ import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.durable.worker.AttemptJournal;
 import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.node.Engine;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.context.ContextView;
 
 /** Stores submissions: at once, with the application's transaction, or as the children of a batch. Stateless. */
 record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
@@ -83,7 +88,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
         }
     }
 
-    private CallerContext contexts() {
+    CallerContext contexts() {
         return engine.executor().callerContext();
     }
 
@@ -94,7 +99,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
     }
 
     List<TaskRecord> submit(List<Submission> submissions) {
-        return submit(submissions, access::nextId, stored -> {}, reason -> {});
+        return submit(submissions, access::nextId, () -> {}, reason -> {});
     }
 
     /**
@@ -104,19 +109,16 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
     List<TaskRecord> submit(
             List<Submission> submissions,
             Supplier<String> newIds,
-            Consumer<List<TaskRecord>> stored,
+            Runnable stored,
             Consumer<RuntimeException> notStored) {
 
         List<String> ids = Stream.generate(newIds).limit(submissions.size()).toList();
         try {
             TaskStore store = access.store();
-            Instant now = store.now();
-            List<TaskRecord> records = IntStream.range(0, ids.size())
-                    .mapToObj(i -> toRecord(submissions.get(i), ids.get(i), now))
-                    .toList();
-            Consumer<List<TaskRecord>> onStored = storedRecords -> {
+            List<TaskRecord> records = toRecords(submissions, ids, store.now());
+            Runnable onStored = () -> {
                 mode.get().onSubmitted(records);
-                stored.accept(storedRecords);
+                stored.run();
             };
             KeyOwnerCheck owners = ownerCheck(submissions, ids);
             if (Transaction.isOpen() && !store.joinsTransaction()) {
@@ -128,20 +130,69 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
                         .mapToObj(i -> expectedRecord(
                                 records.get(i), submissions.get(i).options().replacesWaiting()))
                         .toList();
-                Transaction.writeAfterCommit(
-                        describe(submissions, ids),
-                        () -> onStored.accept(write(store, submissions, records, owners)),
-                        notStored);
+                Transaction.defer(deferred(submissions, records, expected, onStored, notStored));
                 return expected;
             }
-            List<TaskRecord> storedRecords = write(store, submissions, records, owners);
-            Transaction.afterJoinedWrite(
-                    () -> describe(submissions, ids), () -> onStored.accept(storedRecords), notStored);
+            List<TaskRecord> storedRecords = write(store, submissions, records, owners, false);
+            Transaction.afterJoinedWrite(() -> describe(submissions, ids), onStored, notStored);
             return storedRecords;
         } catch (RuntimeException e) {
             Transaction.logIfSwallowed(describe(submissions, ids), e);
             throw e;
         }
+    }
+
+    /** Implements {@link org.hatask.TaskSubmission#submitReactive} for one subscriber. */
+    Mono<Void> submitReactive(Submission submission, ContextView context) {
+        if (submitAtCommit(submission, context)) {
+            return Mono.empty();
+        }
+        // A thread that may block can have a transaction or a batch of its own.
+        Mono<Void> submit = Mono.fromRunnable(() -> submitOrStage(List.of(submission)));
+        return Schedulers.isInNonBlockingThread() ? submit.subscribeOn(Schedulers.boundedElastic()) : submit;
+    }
+
+    /** Ties the submission to the reactive transaction, without blocking. Returns false if there is none, or the task belongs to a batch. */
+    boolean submitAtCommit(Submission submission, ContextView context) {
+        if (!Transaction.isOpen(context) || mode.get().staging() != null) {
+            return false;
+        }
+        List<Submission> submissions = List.of(submission);
+        List<String> ids = List.of(access.nextId());
+        boolean skipsDefaultHandler = AttemptJournal.currentTaskSkipsDefault();
+        Transaction.defer(context, () -> {
+            TaskStore store = access.store();
+            TaskRecord record = toRecord(submission, ids.get(0), store.now(), skipsDefaultHandler);
+            List<TaskRecord> records = List.of(record);
+            ownerCheck(submissions, ids).checkAhead(records, store::find);
+            TaskRecord expected = Optional.ofNullable(record.idempotencyKey())
+                    .flatMap(key -> store.find(record.task(), key))
+                    .orElse(record);
+            return deferred(
+                    submissions, records, List.of(expected), () -> mode.get().onSubmitted(records), reason -> {});
+        });
+        return true;
+    }
+
+    /** @param expected for each record, the earlier task with its idempotency key, or else the record itself */
+    private DeferredSubmission deferred(
+            List<Submission> submissions,
+            List<TaskRecord> records,
+            List<TaskRecord> expected,
+            Runnable onStored,
+            Consumer<RuntimeException> notStored) {
+        TaskStore store = access.store();
+        List<String> ids = records.stream().map(TaskRecord::id).toList();
+        List<TaskRecord> newTasks = IntStream.range(0, ids.size())
+                .filter(i -> submissions.get(i).options().replacesWaiting()
+                        || expected.get(i).id().equals(ids.get(i)))
+                .mapToObj(records::get)
+                .toList();
+        DeferredSubmission.Write write = hasPlaceholders -> {
+            write(store, submissions, records, ownerCheck(submissions, ids), hasPlaceholders);
+            onStored.run();
+        };
+        return new DeferredSubmission(store, describe(submissions, ids), newTasks, write, notStored);
     }
 
     private KeyOwnerCheck ownerCheck(List<Submission> submissions, List<String> ids) {
@@ -165,9 +216,15 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
 
     /** Stores the records in their order, with one call for each series of submissions that replace nothing. */
     private static List<TaskRecord> write(
-            TaskStore store, List<Submission> submissions, List<TaskRecord> records, KeyOwnerCheck owners) {
+            TaskStore store,
+            List<Submission> submissions,
+            List<TaskRecord> records,
+            KeyOwnerCheck owners,
+            boolean hasPlaceholders) {
+        UnaryOperator<List<TaskRecord>> insert =
+                series -> hasPlaceholders ? store.replacePlaceholders(series, owners) : store.submit(series, owners);
         if (submissions.stream().noneMatch(submission -> submission.options().replacesWaiting())) {
-            return store.submit(records, owners);
+            return insert.apply(records);
         }
         records.forEach(store::requireStorable);
         owners.checkAhead(records, store::find);
@@ -176,10 +233,11 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             boolean replaces =
                     i < records.size() && submissions.get(i).options().replacesWaiting();
             if ((replaces || i == records.size()) && stored.size() < i) {
-                stored.addAll(store.submit(records.subList(stored.size(), i), owners));
+                stored.addAll(insert.apply(records.subList(stored.size(), i)));
             }
             if (replaces) {
-                stored.add(store.replaceWaiting(records.get(i)));
+                TaskRecord task = records.get(i);
+                stored.add(hasPlaceholders ? store.replacePlaceholderAndWaiting(task) : store.replaceWaiting(task));
             }
         }
         return stored;
@@ -211,20 +269,26 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
                                         + " cannot have an idempotency key. The batch already releases its children only once. Remove the key,"
                                         + " or let a child submit this task.");
                     }
-                    TaskRecord child = toRecord(submission, access.nextId(), now);
+                    TaskRecord child = toRecord(submission, access.nextId(), now, AttemptJournal.currentTaskSkipsDefault());
                     store.requireStorable(child);
                     return child;
                 })
                 .toList());
     }
 
-    private TaskRecord toRecord(Submission submission, String id, Instant now) {
+    private List<TaskRecord> toRecords(List<Submission> submissions, List<String> ids, Instant now) {
+        return IntStream.range(0, ids.size())
+                .mapToObj(i -> toRecord(submissions.get(i), ids.get(i), now, AttemptJournal.currentTaskSkipsDefault()))
+                .toList();
+    }
+
+    private TaskRecord toRecord(Submission submission, String id, Instant now, boolean skipsDefaultHandler) {
         TaskDefinition task = submission.call().task();
         return submission.toRecord(
                 id,
                 now,
                 engine.cluster().state().view().self().id(),
                 submission.call().taskKey() != null && mode.get().isOrdered(task),
-                OnFailure.describe(engine.tasks(), task, AttemptJournal.currentTaskSkipsDefault()));
+                OnFailure.describe(engine.tasks(), task, skipsDefaultHandler));
     }
 }

@@ -36,7 +36,7 @@ record TaskFutures(
                 .submit(
                         List.of(submission),
                         () -> id,
-                        records -> stored.complete(null),
+                        () -> stored.complete(null),
                         error -> result.completeExceptionally(FutureFailures.wrap(error)))
                 .get(0);
         // The task may be stored only after a commit, when the thread can have another context.

@@ -28,12 +28,9 @@ import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.annotation.Bean;
@@ -68,10 +65,7 @@ import reactor.core.scheduler.Schedulers;
                     + "org.springframework.modulith.events.jdbc.JdbcEventPublicationAutoConfiguration,"
                     + "org.springframework.modulith.events.config.EventExternalizationAutoConfiguration"
         })
-@ExtendWith(OutputCaptureExtension.class)
 class DurableEventListenerTest {
-
-    private static final String WARNING = "are stored after the publishing transaction has committed";
 
     record Placed(String id, Object detail) {}
 
@@ -176,8 +170,7 @@ class DurableEventListenerTest {
     }
 
     @Test
-    void theEventIsStoredWithTheCommit(CapturedOutput output) {
-        int before = output.length();
+    void theEventIsStoredWithTheCommit() {
         assertStoredWithCommit(() -> {
             publish();
             assertThat(node.bean(JdbcTemplate.class)
@@ -188,7 +181,6 @@ class DurableEventListenerTest {
                     .as("the row is in the open transaction")
                     .isOne();
         });
-        assertThat(output.toString().substring(before)).doesNotContain(WARNING);
     }
 
     @Test
@@ -298,7 +290,7 @@ class DurableEventListenerTest {
     }
 
     @Test
-    void aStoreThatCannotJoinTheTransactionIsReportedOnce(CapturedOutput output) {
+    void aStoreThatCannotJoinTheTransactionStoresOnlyACommittedEvent() {
         HaTestNode other = cluster.add("other", "ha.cluster=other", "ha.task-store.data-source=otherDatabase");
         for (boolean commit : List.of(false, true)) {
             inTransaction(other, status -> {
@@ -311,7 +303,6 @@ class DurableEventListenerTest {
         probe.awaitRun();
         assertThat(other.bean(HaTasks.class).list("placed", EnumSet.allOf(TaskState.class), null, 10))
                 .hasSize(1);
-        assertThat(output.getAll()).containsOnlyOnce("listener placed " + WARNING);
     }
 
     @Test

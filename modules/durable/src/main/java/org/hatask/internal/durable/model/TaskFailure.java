@@ -33,7 +33,7 @@ public record TaskFailure(
         OUTCOME_UNKNOWN,
         /** The time to live ended before the next attempt. */
         EXPIRED,
-        /** Several nodes died while they executed the task. */
+        /** Several nodes died while they executed the task, or the task is a {@linkplain Transitions#placeholder placeholder}. */
         PARKED,
         /** A node could not read a stored value. The task has not failed, and waits for another node. */
         UNREADABLE

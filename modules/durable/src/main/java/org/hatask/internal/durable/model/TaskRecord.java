@@ -201,6 +201,11 @@ public record TaskRecord(
         return isWaiting() && !unreadableOn.isEmpty();
     }
 
+    /** Returns whether this is a {@linkplain Transitions#placeholder placeholder}, parked or not. Any other parked task was claimed before. */
+    public boolean isPlaceholder() {
+        return claimNo == 0 && attempts.isEmpty() && failure != null && failure.kind() == TaskFailure.Kind.PARKED;
+    }
+
     /** Returns whether an operator can retry the task. */
     public boolean allowsRetry() {
         return state == TaskState.FAILED || state == TaskState.PARKED || isUnreadable();
@@ -213,7 +218,7 @@ public record TaskRecord(
 
     /** Returns whether the task waits for a later due time or for another node, so that an operator can end the wait. */
     public boolean allowsRunNow(Instant now) {
-        return isWaiting() && (dueAt.isAfter(now) || avoidance.lastsAt(now)) && !isUnreadable() && !isOutdated(now);
+        return isWaiting() && (dueAt.isAfter(now) || avoidance.lastsAt(now)) && !isUnreadable() && !isOutdated(now) && !isPlaceholder();
     }
 
     /** Returns whether the task waits, has reached its due time and has not expired. */

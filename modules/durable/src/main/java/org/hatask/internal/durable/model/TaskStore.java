@@ -181,6 +181,18 @@ public interface TaskStore extends AutoCloseable {
      */
     TaskRecord replaceWaiting(TaskRecord task);
 
+    /**
+     * Deletes the {@linkplain Transitions#placeholder placeholders} of the tasks and {@linkplain #submit submits} the tasks, in one
+     * transaction of the store. A placeholder that was cancelled or claimed meanwhile stays, in place of its task.
+     */
+    List<TaskRecord> replacePlaceholders(List<TaskRecord> tasks, DuplicateCheck check);
+
+    /** Works like {@link #replacePlaceholders}, but stores the task like {@link #replaceWaiting}. */
+    TaskRecord replacePlaceholderAndWaiting(TaskRecord task);
+
+    /** Deletes the placeholders with these ids, unless they were cancelled or claimed. */
+    void deletePlaceholders(List<String> ids);
+
     /** Returns the values that operators have set, by the name of the limit. */
     Map<String, LimitOverride> limitOverrides();
 

@@ -326,6 +326,33 @@ public final class Transitions {
         return task.edit(draft -> draft.endClaim(TaskState.CANCELLED, now));
     }
 
+    /**
+     * Returns the row that stands for a new task while a transaction commits which the store cannot join. The placeholder has the id of the
+     * task. It is PENDING but expires before it is due, so no node runs it or reports it before the deadline, not even an older version.
+     * It has no keys, because a concurrent duplicate would otherwise merge into it, and vanish with its rollback.
+     */
+    public static TaskRecord placeholder(TaskRecord task, Instant deadline) {
+        String message = "Node " + task.submittedBy() + " has not confirmed the commit of the transaction that submitted"
+                + " this task. If the transaction has committed, retry the task. Otherwise cancel it."
+                + (task.flow().key() == null ? "" : " A retry ignores the order and the limit of the task's key.")
+                + (task.idempotencyKey() == null
+                        ? ""
+                        : " Also cancel it if another task has its idempotency key: " + task.idempotencyKey());
+        return task.edit(draft -> {
+            draft.idempotencyKey = null;
+            draft.flow = new TaskFlow(null, task.flow().priority(), false, null);
+            draft.expiresAt = deadline;
+            draft.dueAt = StoredTimes.later(task.dueAt(), deadline);
+            draft.failure = new TaskFailure(TaskFailure.Kind.PARKED, message, null);
+        });
+    }
+
+    /** Parks a placeholder after its deadline: PENDING → PARKED. Called by the {@code Housekeeper}. */
+    public static TaskRecord parkPlaceholder(TaskRecord task, Instant now) {
+        requireState(task, TaskState.PENDING);
+        return task.edit(draft -> draft.endClaim(TaskState.PARKED, now));
+    }
+
     /** Fails a task whose time to live has expired: PENDING or RETRY_WAIT → FAILED. Called by the {@code Housekeeper}. */
     public static TaskRecord markExpired(TaskRecord task, Instant now) {
         String last =
@@ -367,7 +394,7 @@ public final class Transitions {
         return task.edit(draft -> {
             draft.unreadableOn.clear();
             draft.state = TaskState.PENDING;
-            draft.dueAt = now;
+            draft.dueAt = task.isPlaceholder() ? StoredTimes.later(now, task.dueAt()) : now;
             draft.avoidance = Avoidance.NONE;
             draft.expiresAt = null;
             draft.attemptsBefore = task.attempt();

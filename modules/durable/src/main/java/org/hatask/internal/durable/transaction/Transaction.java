@@ -51,6 +51,11 @@ public final class Transaction {
         return SPRING_TX_PRESENT && TransactionScope.isOpen();
     }
 
+    /** Returns whether the Reactor context has a reactive transaction that has not completed yet. */
+    public static boolean isOpen(ContextView context) {
+        return SPRING_TX_PRESENT && ReactiveWrite.isOpen(context);
+    }
+
     /** Treats the outermost transaction of the calling thread as absent while the condition holds. A test never commits its transaction. */
     public static void ignoreOutermostWhile(BooleanSupplier condition) {
         if (SPRING_TX_PRESENT) {
@@ -100,31 +105,52 @@ public final class Transaction {
      * @param notWritten receives the reason if the write is not made, or fails
      */
     public static void writeAfterCommit(String change, Runnable write, Consumer<RuntimeException> notWritten) {
-        onCompletion(completion -> {
-            switch (completion) {
-                case COMMITTED -> {
-                    try {
-                        write.run();
-                    } catch (RuntimeException e) {
-                        log.error(
-                                "Could not store {} after its transaction committed. The application's own changes are "
-                                        + "committed, but this change of the task store may be lost and is not retried. When the "
-                                        + "cause is fixed, repeat only this change of the task store, not the transaction.",
-                                change,
-                                e);
-                        notWritten.accept(e);
-                        throw e;
-                    }
-                }
-                case ROLLED_BACK -> notWritten.accept(rollbackException(change));
-                case UNKNOWN -> {
-                    String message = "Discarded " + change + ", because the outcome of its transaction is unknown."
-                            + " Check whether the transaction committed, and if so repeat the operation.";
-                    log.error(message);
-                    notWritten.accept(new HaException(message));
+        onCompletion(completion -> writeIfCommitted(completion, change, write, notWritten));
+    }
+
+    /** Does what {@link #writeAfterCommit} does at the completion. */
+    public static void writeIfCommitted(
+            Completion completion, String change, Runnable write, Consumer<RuntimeException> notWritten) {
+        switch (completion) {
+            case COMMITTED -> {
+                try {
+                    write.run();
+                } catch (RuntimeException e) {
+                    log.error(
+                            "Could not store {} after its transaction committed. The application's own changes are "
+                                    + "committed, but this change of the task store may be lost and is not retried. When the "
+                                    + "cause is fixed, repeat only this change of the task store, not the transaction.",
+                            change,
+                            e);
+                    notWritten.accept(e);
+                    throw e;
                 }
             }
-        });
+            case ROLLED_BACK -> notWritten.accept(rollbackException(change));
+            case UNKNOWN -> {
+                String message = "Discarded " + change + ", because the outcome of its transaction is unknown."
+                        + " Check whether the transaction committed, and if so repeat the operation.";
+                log.error(message);
+                notWritten.accept(new HaException(message));
+            }
+        }
+    }
+
+    /** Ties the write to the open transaction of the calling thread. */
+    public static void defer(DeferredWrite write) {
+        if (isWriting()) {
+            TransactionScope.prepareBeforeCommit(write);
+        }
+        onCompletion(write::complete);
+    }
+
+    /**
+     * Ties a write to the {@linkplain #isOpen(ContextView) open reactive transaction}. Does not block.
+     *
+     * @param write is called at the commit, on a thread that may block
+     */
+    public static void defer(ContextView context, Supplier<DeferredWrite> write) {
+        ReactiveWrite.register(context, write);
     }
 
     /**
@@ -145,7 +171,8 @@ public final class Transaction {
         });
     }
 
-    private static RuntimeException rollbackException(String change) {
+    /** Returns the reason for a write that was dropped with its transaction. */
+    public static RuntimeException rollbackException(String change) {
         return new HaException("Discarded " + change + ", because its transaction was rolled back.");
     }
 

@@ -48,6 +48,10 @@ public final class TransactionScope implements TransactionSynchronization {
     /** The methods in which Spring runs the callbacks of a completed transaction. */
     private static final Set<String> AFTER_COMPLETION_METHODS = Set.of("invokeAfterCommit", "invokeAfterCompletion");
 
+    /** The methods in which Spring runs the callbacks of a transaction that is about to complete. */
+    private static final Set<String> BEFORE_COMPLETION_METHODS =
+            Set.of("triggerBeforeCommit", "triggerBeforeCompletion");
+
     /** The methods in which Spring only logs the exception of a callback. */
     private static final Set<String> SWALLOWING_METHODS = Set.of("triggerBeforeCompletion", "invokeAfterCompletion");
 
@@ -77,6 +81,11 @@ public final class TransactionScope implements TransactionSynchronization {
     private final IdentityHashMap<Object, Object> valuesSinceSavepoint = new IdentityHashMap<>(2);
 
     private final List<Consumer<TransactionStatus>> lastWrites = new ArrayList<>();
+
+    private final List<DeferredWrite> deferredWrites = new ArrayList<>();
+
+    /** Whether the commit has begun, so that a further deferred write must be prepared at once. */
+    private boolean preparesAtOnce;
 
     private boolean committed;
 
@@ -246,6 +255,16 @@ public final class TransactionScope implements TransactionSynchronization {
         }
     }
 
+    /** Prepares the write when the commit begins, or now if it has begun, as in the flush of JPA. */
+    static void prepareBeforeCommit(DeferredWrite write) {
+        TransactionScope scope = currentOrNew();
+        if (scope.preparesAtOnce || (scope.resourceKeys == null && isCalledFrom(BEFORE_COMPLETION_METHODS))) {
+            write.prepare(scope.actions.size());
+        } else {
+            scope.deferredWrites.add(write);
+        }
+    }
+
     static void onCompletion(Consumer<Completion> action) {
         TransactionScope scope = currentOrNew();
         scope.actions.add(action);
@@ -333,6 +352,9 @@ public final class TransactionScope implements TransactionSynchronization {
         if (veto != null) {
             throw veto;
         }
+        preparesAtOnce = true;
+        deferredWrites.forEach(write -> write.prepare(deferredWrites.size()));
+        deferredWrites.clear();
     }
 
     @Override

@@ -58,7 +58,8 @@
  *   <li>If so, the row is inserted at once. {@code Transaction.afterJoinedWrite} announces the task at the completion, unless that is a
  *       rollback. After a failed insert, {@code TransactionScope.preventCommit} fails the commit, even if the application catches the
  *       exception.
- *   <li>If not, {@code Transaction.writeAfterCommit} inserts the row after the commit. A crash in between loses the task.
+ *   <li>If not, {@code DeferredSubmission} stores a placeholder before the commit, and the task after it. After a crash in between,
+ *       the placeholder is parked. A reactive transaction takes the same path, through {@code ReactiveWrite}.
  * </ul>
  *
  * <p>{@code TransactionResult} refuses to wait for the result before the completion. A direct call never joins the caller's transaction,

@@ -1,11 +1,13 @@
 package org.hatask.internal.durable.worker;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -105,23 +107,33 @@ public final class Housekeeper {
         return declared == null ? stored != null && stored.compareTo(defaultRetention) <= 0 : !declared.equals(stored);
     }
 
-    /** Fails a chunk of expired tasks, and returns whether there were any. */
+    /** Fails a chunk of expired tasks, parks the placeholders among them, and returns whether there were any. */
     public boolean failExpired() {
         List<TaskRecord> outdated = store.outdated(EXPIRED_PER_ROUND);
         if (outdated.isEmpty()) {
             return false;
         }
         // The query has compared the time. A task may since have been claimed, or replaced with a new time to live.
-        List<TaskChange> expired = writer.change(
-                outdated.stream().map(TaskRecord::id).toList(),
-                task -> outdated.contains(task) ? Transitions.markExpired(task, store.now()) : task);
+        Map<Boolean, List<String>> idsByIsPlaceholder = outdated.stream()
+                .collect(Collectors.groupingBy(
+                        TaskRecord::isPlaceholder, Collectors.mapping(TaskRecord::id, Collectors.toList())));
+        List<TaskChange> expired = new ArrayList<>();
+        idsByIsPlaceholder.forEach((isPlaceholder, ids) -> expired.addAll(
+                isPlaceholder
+                        // No failure handler runs, because it could compensate for a transaction that never committed.
+                        ? store.change(
+                                ids,
+                                task -> outdated.contains(task) ? Transitions.parkPlaceholder(task, store.now()) : task)
+                        : writer.change(
+                                ids,
+                                task -> outdated.contains(task) ? Transitions.markExpired(task, store.now()) : task)));
         expired.stream()
                 .limit(LOGGED_PER_ROUND)
                 .forEach(change -> FailureLog.logIfFailed(change.before(), change.after()));
         int failedCount = expired.size();
         if (failedCount > LOGGED_PER_ROUND) {
             log.error(
-                    "{} more durable tasks are FAILED because their time to live has expired. "
+                    "{} more durable tasks are FAILED or PARKED because their time to live has expired. "
                             + "/actuator/ha/durable?state=failed lists them",
                     failedCount - LOGGED_PER_ROUND);
         }

@@ -327,6 +327,24 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     }
 
     @Override
+    public List<TaskRecord> replacePlaceholders(List<TaskRecord> tasks, DuplicateCheck check) {
+        Supplier<List<TaskRecord>> replace = () -> new Placeholders(connections).replace(tasks, check);
+        return tasks.stream().anyMatch(task -> task.idempotencyKey() != null)
+                ? withKeyPermit(tasks.get(0), replace)
+                : replace.get();
+    }
+
+    @Override
+    public TaskRecord replacePlaceholderAndWaiting(TaskRecord task) {
+        return withKeyPermit(task, () -> new Placeholders(connections).replaceWithWaiting(task));
+    }
+
+    @Override
+    public void deletePlaceholders(List<String> ids) {
+        new Placeholders(connections).delete(ids);
+    }
+
+    @Override
     public void requireStorable(TaskRecord task) {
         if (!fits(task)) {
             throw new TaskStoreException(

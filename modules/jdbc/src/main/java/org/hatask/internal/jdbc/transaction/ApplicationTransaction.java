@@ -229,7 +229,7 @@ public final class ApplicationTransaction {
                 log.warn(
                         "A transaction on the data source {} uses another database than the task store, or a user who cannot"
                                 + " read its tables. Its submissions and successes are stored after its commit, so a crash in"
-                                + " between loses or repeats a task. To accept this, name the main target in"
+                                + " between parks or repeats a task. To accept this, name the main target in"
                                 + " ha.task-store.data-source",
                         connections.settings().dataSourceName());
             }

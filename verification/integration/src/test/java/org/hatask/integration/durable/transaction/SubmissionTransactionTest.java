@@ -182,6 +182,13 @@ class SubmissionTransactionTest {
 
                 // Synchronizations
                 stored("beforeCommit", s -> s.commit(() -> beforeCommit(s::submit))),
+                stored(
+                                "beforeCommit, with a placeholder",
+                                s -> s.commit(() -> beforeCommit(() -> {
+                                    s.submit();
+                                    assertThat(s.newRows()).singleElement().matches(TaskRecord::isPlaceholder);
+                                })))
+                        .only(s -> !s.canJoin()),
                 notStored("beforeCommit, failing commit", s -> s.failAtCommit(() -> beforeCommit(s::submit))),
                 stored("beforeCompletion, commit", s -> s.commit(() -> beforeCompletion(s::submit))),
                 notStored("beforeCompletion, rollback", s -> s.rollBack(() -> beforeCompletion(s::submit))),
@@ -334,15 +341,14 @@ class SubmissionTransactionTest {
                                 s -> assertFails(() -> s.commit(() -> afterCommit(s::submitRejected)), REJECTED))
                         .only(Scene::canJoin)
                         .only(Scene::isObserved),
-                stored("one of two fails after the commit", s -> {
-                            assertFails(
-                                    () -> s.other(status -> {
-                                        s.submitRejected();
-                                        s.submit();
-                                    }),
-                                    REJECTED);
-                            s.assertLogged("after its transaction committed");
-                        })
+                notStored(
+                                "a rejected placeholder prevents the commit",
+                                s -> assertFails(
+                                        () -> s.other(status -> {
+                                            s.submit();
+                                            s.submitRejected();
+                                        }),
+                                        REJECTED))
                         .only(Scene::canJoin),
 
                 // Routing
@@ -549,6 +555,9 @@ class SubmissionTransactionTest {
             assertThat(newTasks().size() + schedules.find(TASK, name).stream().count())
                     .as(name)
                     .isEqualTo(row.stored());
+            if (newRows().stream().anyMatch(TaskRecord::isPlaceholder)) {
+                assertLogged("is unknown");
+            }
             assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
         }
 
@@ -557,6 +566,10 @@ class SubmissionTransactionTest {
         }
 
         List<TaskRecord> newTasks() {
+            return newRows().stream().filter(task -> !task.isPlaceholder()).toList();
+        }
+
+        List<TaskRecord> newRows() {
             return allTasks().filter(task -> !earlier.contains(task.id())).toList();
         }
 
