@@ -15,6 +15,7 @@ import org.hatask.internal.actuator.status.ConcernEvents;
 import org.hatask.internal.actuator.status.OutageLog;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.autoconfigure.startup.HaDefaults;
+import org.hatask.internal.autoconfigure.store.ClusterAccess;
 import org.hatask.internal.autoconfigure.web.Architectures;
 import org.hatask.internal.autoconfigure.web.EndpointExposure;
 import org.hatask.internal.durable.DurableTasks;
@@ -144,6 +145,7 @@ public class HaEndpointAutoConfiguration {
     @Bean
     HaReporter haReporter(
             HaProperties properties,
+            ClusterAccess access,
             Engine engine,
             RecentEvents events,
             TaskManager durable,
@@ -151,7 +153,7 @@ public class HaEndpointAutoConfiguration {
             Supervisor supervisor) {
         HaReporter reporter = new HaReporter(
                 engine,
-                Architectures.of(properties),
+                Architectures.of(properties, access),
                 events,
                 durable.reads()::status,
                 task -> beans.getBeanProvider(TaskStore.class).stream()

@@ -20,7 +20,6 @@ import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.internal.actuator.endpoint.HaHealth;
 import org.hatask.internal.autoconfigure.startup.HaFailureAnalyzer;
-import org.hatask.internal.autoconfigure.store.ClusterAccess;
 import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.balance.NodeChooser;
 import org.hatask.internal.cluster.Coordination;
@@ -40,7 +39,6 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.CustomScopeConfigurer;
-import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.task.TaskExecutionAutoConfiguration;
@@ -677,28 +675,6 @@ class HaAutoConfigurationTest {
                 .run(context -> assertThat(context.getStartupFailure())
                         .hasStackTraceContaining("the thread that starts the application called the task")
                         .hasStackTraceContaining("ApplicationRunner"));
-    }
-
-    @SpringBootConfiguration
-    static class Shop {}
-
-    @Test
-    void anApplicationWithoutANameHasAClusterOfItsOwn() {
-        runner.withUserConfiguration(Shop.class)
-                .withPropertyValues("ha.cluster=", "spring.application.name=")
-                .run(context -> assertThat(context.getBean(ClusterAccess.class).name())
-                        .isEqualTo("org.hatask.autoconfigure.HaAutoConfigurationTest-Shop"));
-    }
-
-    @Test
-    void applicationsWithNonLatinNamesHaveDifferentClusters() {
-        List<String> names = new ArrayList<>();
-        for (String application : List.of("заказ", "склад")) {
-            runner.withPropertyValues("ha.cluster=", "spring.application.name=" + application)
-                    .run(context ->
-                            names.add(context.getBean(ClusterAccess.class).name()));
-        }
-        assertThat(names).hasSize(2).doesNotHaveDuplicates();
     }
 
     @Test

@@ -37,7 +37,8 @@ import java.lang.annotation.Target;
  * example in {@code start()}. The fence rejects the wrapped work after the bean has stopped.
  *
  * <p>Configuration classes, infrastructure such as aspects and filters, runners, beans that are not singletons, and beans with the
- * message listeners of other libraries cannot be marked. The application then fails at startup, and the message names the alternative.
+ * consumers of other libraries cannot be marked. Neither can a bean without a lifecycle, schedule or listener, unless it has tasks and no
+ * init method, or a profile sets {@code ha.standby=cold}. The application then fails at startup, and the message names the alternative.
  */
 @Documented
 @Inherited

@@ -41,6 +41,7 @@ final class TrainingRun implements ApplicationContextInitializer<ConfigurableApp
         log.info("This is a training run (spring.context.exit=onRefresh): HA Task uses no store and no cluster key");
         // The application's values of these properties often refer to variables that exist only in the deployment.
         Map<String, Object> properties = Map.ofEntries(
+                Map.entry("ha.cluster", NAME),
                 Map.entry("ha.task-store.type", "none"),
                 Map.entry("ha.security.key", LocalKeyFile.newKey()),
                 Map.entry("ha.security.accepted-keys", ""),

@@ -13,8 +13,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param sessionTimeout time without a heartbeat after which a node is removed from the cluster. At least 2s,
  *     and three ticks of an external ZooKeeper. Raise it for tight CPU limits or long pauses; the time limits of calls that wait
  *     for a node, of leases and of links follow
- * @param singleMachine whether all nodes run on one machine. Allows the development server with a configured key,
- *     and that server, an embedded database and a generated key on a cloud platform
+ * @param singleMachine whether all nodes run on one machine. Allows the development server with a configured key
+ *     or beside an inactive profile with a store, and that server, an embedded database and a generated key on a cloud platform
  */
 public record CoordinationProperties(
         @DefaultValue("zookeeper") CoordinationType type,

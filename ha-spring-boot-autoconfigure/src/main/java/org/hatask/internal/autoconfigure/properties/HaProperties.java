@@ -1,7 +1,7 @@
 package org.hatask.internal.autoconfigure.properties;
 
 import static org.hatask.internal.autoconfigure.properties.ValueChecks.require;
-import static org.hatask.internal.autoconfigure.properties.ValueChecks.requireName;
+import static org.hatask.internal.autoconfigure.properties.ValueChecks.requireClusterName;
 
 import java.util.HashMap;
 import java.util.List;
@@ -84,7 +84,7 @@ public record HaProperties(
         @DefaultValue Map<String, TaskOverride> tasks) {
 
     public HaProperties {
-        requireName("ha.cluster", cluster);
+        requireClusterName(cluster);
         require(
                 topology.allowsElection() || election.strategy() == null || election.strategy() == ElectionMode.MANUAL,
                 "ha.election.strategy",

@@ -12,6 +12,7 @@ final class ValueChecks {
 
     private static final Pattern PERCENT = Pattern.compile("(\\d{1,4})\\s*%");
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._:-]{0,127}");
+    private static final Pattern CLUSTER_NAME = Pattern.compile("(?!\\.+$)[A-Za-z0-9._:-]{1,128}");
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{[\\w.-]+}");
 
     private ValueChecks() {}
@@ -46,6 +47,16 @@ final class ValueChecks {
                 property,
                 name,
                 "letters, digits, dots, colons, hyphens and underscores, starting with a letter or digit");
+    }
+
+    /** Also accepts a name that is derived from {@code spring.application.name}, such as {@code -desk-}. */
+    static void requireClusterName(@Nullable String name) {
+        require(
+                !StringUtils.hasText(name)
+                        || CLUSTER_NAME.matcher(String.valueOf(name)).matches(),
+                "ha.cluster",
+                name,
+                "up to 128 letters, digits, dots, colons, hyphens and underscores, and not only dots");
     }
 
     static void requirePercent(String property, String text, int min, int max) {

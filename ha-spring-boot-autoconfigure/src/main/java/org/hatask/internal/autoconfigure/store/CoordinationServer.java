@@ -18,6 +18,8 @@ import org.hatask.internal.zookeeper.ZooKeeperStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
@@ -47,6 +49,7 @@ public record CoordinationServer(
         CoordinationEndpoint endpoint =
                 zookeeper.isExternal() ? cloud.external(endpoint(properties)) : cloud.embedded(endpoint(properties));
         if (!zookeeper.isExternal() && !properties.coordination().singleMachine()) {
+            new ForgottenProfileCheck(properties, context).beforeDevelopmentServer();
             refuseSettingsForSeveralMachines(properties, context.getEnvironment());
         }
         NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
@@ -66,6 +69,13 @@ public record CoordinationServer(
     private static void refuseSettingsForSeveralMachines(HaProperties properties, Environment environment) {
         if (environment.containsProperty("spring.cloud.zookeeper.connect-string")) {
             throw missingStore("spring.cloud.zookeeper.connect-string is set, but HA Task does not use that property");
+        }
+        // A placeholder with a default, such as ${ZK:}, says that the development server is meant.
+        String written = new Binder(ConfigurationPropertySources.get(environment))
+                .bind("ha.zookeeper.connect-string", String.class)
+                .orElseGet(() -> "");
+        if (written.matches("\\$\\{[^:]+}")) {
+            throw missingStore("ha.zookeeper.connect-string is " + written + ", and that variable is empty");
         }
         if (properties.security().key() != null) {
             throw missingStore(
@@ -187,6 +197,6 @@ public record CoordinationServer(
         return new ConfigurationException(
                 problem + ". Each machine would start its own development ZooKeeper, and elect its own master.",
                 "Set ha.coordination.type=jdbc to use the application's database, or set ha.zookeeper.connect-string."
-                        + " If all nodes run on one machine, set ha.coordination.single-machine=true.");
+                        + " If all nodes run on one machine, add --ha.coordination.single-machine=true to the command line.");
     }
 }

@@ -57,6 +57,7 @@ public final class JdbcStores {
         source.registerDependent("haClusterAccess");
         DatabaseAddress database = DatabaseAddress.of(source.dataSource());
         cloud.requireShared(database, "every instance would be the master of its own cluster");
+        new ForgottenProfileCheck(properties, context).beforeCoordinationIn(database);
         Path directory = Path.of(context.getEnvironment().getRequiredProperty("user.home"), ".ha-task");
         CoordinationEndpoint endpoint =
                 cloud.external(database.endpoint(properties.security().key() != null, directory));

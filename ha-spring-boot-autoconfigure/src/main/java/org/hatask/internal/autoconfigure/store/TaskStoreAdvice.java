@@ -18,6 +18,10 @@ public final class TaskStoreAdvice {
         if (!hasChosenStore && beans.getBeanNamesForType(DataSource.class, true, false).length > 0) {
             return "Set ha.coordination.type=jdbc to store the tasks and elect the master in the application's database.";
         }
+        if (ApplicationDataSource.isDisplacedByR2dbc(beans)) {
+            return "Set " + (hasChosenStore ? "ha.task-store.type" : "ha.coordination.type") + "=jdbc. "
+                    + ApplicationDataSource.R2DBC_REMEDY;
+        }
         return "Add the dependency spring-boot-starter-jdbc and the driver of your database, and set"
                 + " ha.task-store.type=jdbc. For a first try, the embedded database com.h2database:h2 needs no other setting.";
     }

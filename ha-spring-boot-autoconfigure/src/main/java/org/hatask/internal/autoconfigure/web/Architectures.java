@@ -3,6 +3,7 @@ package org.hatask.internal.autoconfigure.web;
 import org.hatask.internal.actuator.report.HaReport;
 import org.hatask.internal.autoconfigure.properties.ElectionProperties.ElectionMode;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
+import org.hatask.internal.autoconfigure.store.ClusterAccess;
 import org.hatask.internal.node.Topology;
 
 /** Describes the configured topology and election in sentences, for the operators who read {@code /actuator/ha}. */
@@ -10,7 +11,7 @@ public final class Architectures {
 
     private Architectures() {}
 
-    public static HaReport.Architecture of(HaProperties properties) {
+    public static HaReport.Architecture of(HaProperties properties, ClusterAccess access) {
         Topology topology = properties.topology();
         boolean manualElection = properties.strategy() == ElectionMode.MANUAL;
         String executes = switch (topology) {
@@ -31,6 +32,7 @@ public final class Architectures {
                 topology.hasBackups() ? HaProperties.name(properties.standby()) : null,
                 HaProperties.name(properties.strategy()),
                 executes,
-                whenTheMasterFails);
+                whenTheMasterFails,
+                access.server() != null && !properties.zookeeper().isExternal());
     }
 }

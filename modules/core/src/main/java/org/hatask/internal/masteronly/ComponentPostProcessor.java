@@ -126,7 +126,14 @@ public final class ComponentPostProcessor extends ProxyingPostProcessor implemen
             new MasterOnlyValidator(beans).checkMethods(publicName(name), bean.getClass());
             checkedTypes.add(bean.getClass());
         }
-        recordIfMarked(bean, name);
+        if (recordIfMarked(bean, name)) {
+            IdleBeanCheck check = new IdleBeanCheck(beans, name, AopUtils.getTargetClass(bean));
+            if (scanned == null) {
+                check.beforeInitialization();
+            } else {
+                check.run();
+            }
+        }
         return bean;
     }
 

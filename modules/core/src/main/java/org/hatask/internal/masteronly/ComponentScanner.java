@@ -12,6 +12,7 @@ import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.definition.Placement;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.proxy.TestSupport;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
@@ -54,15 +55,15 @@ public record ComponentScanner(
                 if (!ColdStandby.SCOPE.equals(beans.getBeanDefinition(name).getScope())) {
                     validator.check(ComponentPostProcessor.publicName(name), type, beans.getMergedBeanDefinition(name));
                 }
-                // The property decides, because a standalone node of such an application has no cold standby.
-                if (type != null && !resolve("${ha.standby:}").strip().equalsIgnoreCase("cold")) {
-                    MasterOnlyValidator.warnIfIneffective(name, type, beans.getMergedBeanDefinition(name));
-                }
                 processor.requireGuard(name);
                 found.add(define(
                         ComponentPostProcessor.publicName(name),
                         annotation,
                         type != null && Lifecycle.class.isAssignableFrom(type)));
+                Object singleton = beans.getSingleton(name);
+                if (type != null && (singleton == null || !TestSupport.isMock(singleton))) {
+                    new IdleBeanCheck(beans, name, type).run();
+                }
             }
         }
         processor.onScanned(found);

@@ -4,7 +4,6 @@ import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -13,13 +12,9 @@ import org.hatask.MasterOnly;
 import org.hatask.internal.codec.Supertypes;
 import org.hatask.internal.definition.TaskDefinitionFactory;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.FactoryBean;
-import org.springframework.beans.factory.InitializingBean;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -27,9 +22,6 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.CommandLineRunner;
-import org.springframework.context.ApplicationListener;
-import org.springframework.context.Lifecycle;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
@@ -40,24 +32,20 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
-import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.ReflectionUtils.MethodFilter;
-import org.springframework.util.StringUtils;
 
 /**
  * Rejects beans that do not support {@code @MasterOnly} at startup, with a reason and a remedy. Types of optional libraries are referenced by name.
  */
 record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
 
-    private static final Logger log = LoggerFactory.getLogger(MasterOnlyValidator.class);
-
     private static final String REMOVE_ANNOTATION_REMEDY =
             "Remove @MasterOnly from this bean, and mark the beans that contain the business logic instead.";
 
-    private static final String LIFECYCLE_REMEDY = "Implement SmartLifecycle, and move the code to start() and stop().";
+    static final String LIFECYCLE_REMEDY = "Implement SmartLifecycle, and move the code to start() and stop().";
 
     private static final Set<String> EVENTS_OUTSIDE_OF_A_RUN = Set.of(
             "org.springframework.context.event.ContextRefreshedEvent",
@@ -106,15 +94,9 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
             "org.springframework.jms.annotation",
             "org.springframework.amqp.rabbit.annotation");
 
-    private static final String CONSUMER_REMEDY =
+    static final String CONSUMER_REMEDY =
             "Declare the consumer outside of any bean with @MasterOnly, and so that it does not start by itself."
                     + " Then start and stop the consumer in a SmartLifecycle that has @MasterOnly.";
-
-    private static final List<String> INIT_ANNOTATIONS =
-            List.of("jakarta.annotation.PostConstruct", "javax.annotation.PostConstruct");
-
-    private static final List<String> WORK_ANNOTATIONS =
-            List.of(Scheduled.class.getName(), EventListener.class.getName());
 
     /**
      * Validates a marked bean.
@@ -189,69 +171,14 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                         ((RootBeanDefinition) beans.getMergedBeanDefinition(name)).getResolvedFactoryMethod()));
     }
 
-    /** Warns about a bean whose work the master does not start. A bean with tasks may be marked only for a cold standby, so that is no mistake. */
-    static void warnIfIneffective(String name, Class<?> type, BeanDefinition definition) {
-        if (hasUncontrolledEndpoint(type, definition)) {
-            log.warn(
-                    "The @MasterOnly bean '{}' declares an endpoint of Spring Integration, which runs on every node,"
-                            + " or with autoStartup = \"false\" on none. {}",
-                    name,
-                    CONSUMER_REMEDY);
-            return;
-        }
-        if (Lifecycle.class.isAssignableFrom(type)
-                || ApplicationListener.class.isAssignableFrom(type)
-                || hasAnnotation(type, WORK_ANNOTATIONS)
-                || listenerAnnotations(type).findAny().isPresent()) {
-            return;
-        }
-        if (StringUtils.hasText(definition.getInitMethodName())
-                || InitializingBean.class.isAssignableFrom(type)
-                || SmartInitializingSingleton.class.isAssignableFrom(type)
-                || hasAnnotation(type, INIT_ANNOTATIONS)) {
-            log.warn(
-                    "The @MasterOnly bean '{}' has an init method, such as @PostConstruct, but no lifecycle, schedule"
-                            + " or listener. The init method and the work that it starts run on every node. {}",
-                    name,
-                    LIFECYCLE_REMEDY);
-        } else if (!TaskDefinitionFactory.hasTasks(type)) {
-            log.warn(
-                    "The @MasterOnly bean '{}' has no lifecycle, schedule or supported listener, so the annotation has no"
-                            + " effect. A library that calls the bean, such as Spring Cloud Stream, does so on every node. {}"
-                            + " For a method that your own code calls, use @HaTask(role = Role.MASTER).",
-                    name,
-                    CONSUMER_REMEDY);
-        }
-    }
-
-    /**
-     * Returns whether an annotation such as {@code @InboundChannelAdapter} declares an endpoint that does not follow the master. Only a
-     * {@code SmartLifecycle} may start its own endpoint, because the sources of that library are a {@code Lifecycle} that does not.
-     */
-    private static boolean hasUncontrolledEndpoint(Class<?> type, BeanDefinition definition) {
-        Stream<MergedAnnotation<Annotation>> ofBeanMethod = Stream.ofNullable(
-                        ((RootBeanDefinition) definition).getResolvedFactoryMethod())
-                .flatMap(method -> MergedAnnotations.from(method).stream());
-        return Stream.concat(annotations(type), ofBeanMethod)
-                .filter(found -> found.getType().getPackageName().equals("org.springframework.integration.annotation"))
-                .flatMap(found -> found.getValue("autoStartup", String.class).stream())
-                .anyMatch(autoStartup ->
-                        !autoStartup.equalsIgnoreCase("false") || !SmartLifecycle.class.isAssignableFrom(type));
-    }
-
     /** Returns the annotations of the class and of its methods. */
-    private static Stream<MergedAnnotation<Annotation>> annotations(Class<?> type) {
+    static Stream<MergedAnnotation<Annotation>> annotations(Class<?> type) {
         return Stream.concat(Stream.of(type), Stream.of(ReflectionUtils.getAllDeclaredMethods(type)))
                 .flatMap(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).stream());
     }
 
-    private static boolean hasAnnotation(Class<?> type, List<String> names) {
-        return annotations(type)
-                .anyMatch(found -> names.contains(found.getType().getName()));
-    }
-
     /** Returns the annotations of message listeners. A plain {@code @MessageMapping} serves a client, like a web request. */
-    private static Stream<Class<?>> listenerAnnotations(Class<?> type) {
+    static Stream<Class<?>> listenerAnnotations(Class<?> type) {
         return annotations(type)
                 .map(found -> switch (found.getType().getName()) {
                     case MESSAGE_MAPPING -> found.getMetaSource();

@@ -184,6 +184,7 @@ class EndpointOfDevelopersTest {
                         "/members/state",
                         "/members/health/status",
                         "/more");
+        assertThat(throughNginx(node, "/actuator/ha").path("more").asText()).contains("Other machines cannot join");
         for (String section :
                 List.of("status", "members", "tasks", "durable", "schedules", "history", "durable/1", "groups/x")) {
             assertThat(ask(node, "GET", "/actuator/ha/" + section, "Host: localhost"))
@@ -280,6 +281,17 @@ class EndpointOfDevelopersTest {
             assertThat(node.getBean(WebEndpointsSupplier.class).getEndpoints())
                     .extracting(endpoint -> endpoint.getEndpointId().toString())
                     .containsExactly("health");
+        }
+    }
+
+    @Test
+    void theStatusSaysThatOtherMachinesCannotJoin() throws Exception {
+        try (ConfigurableApplicationContext node =
+                start(WebApplicationType.SERVLET, "management.endpoints.web.exposure.include=ha")) {
+            assertThat(throughNginx(node, "/actuator/ha").at("/status/summary").asText())
+                    .contains("Other machines cannot join");
+            assertThat(throughNginx(node, "/actuator/ha/status").path("summary").asText())
+                    .contains("Other machines cannot join");
         }
     }
 

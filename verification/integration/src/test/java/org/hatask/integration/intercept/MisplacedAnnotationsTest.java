@@ -136,7 +136,10 @@ class MisplacedAnnotationsTest {
     static class Factory {
         @MasterOnly
         static Object create() {
-            return new Object();
+            return new Object() {
+                @Scheduled(cron = "-")
+                void poll() {}
+            };
         }
     }
 

@@ -38,6 +38,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Starts and closes applications with HikariCP, Micrometer, the actuator and links in one thread, as a test suite does. */
@@ -61,7 +62,10 @@ class ClosedContextTest {
     }
 
     @MasterOnly(group = "feeds")
-    static class Feed {}
+    static class Feed {
+        @Scheduled(cron = "-")
+        void poll() {}
+    }
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration

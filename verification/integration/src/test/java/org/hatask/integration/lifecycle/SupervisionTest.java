@@ -26,6 +26,7 @@ import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.annotation.Bean;
+import org.springframework.scheduling.annotation.Scheduled;
 
 @Extended
 class SupervisionTest {
@@ -45,7 +46,10 @@ class SupervisionTest {
     }
 
     @MasterOnly
-    static class Feed {}
+    static class Feed {
+        @Scheduled(cron = "-")
+        void poll() {}
+    }
 
     static class Work {
 

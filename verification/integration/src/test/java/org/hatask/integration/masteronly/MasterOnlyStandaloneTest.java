@@ -237,7 +237,10 @@ class MasterOnlyStandaloneTest {
     }
 
     @MasterOnly
-    static class Archive {}
+    static class Archive {
+        @Scheduled(cron = "-")
+        void poll() {}
+    }
 
     @Test
     void aLazyBeanWhoseCreationFailsIsCreatedAgain() {

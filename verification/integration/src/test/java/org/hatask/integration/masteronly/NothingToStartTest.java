@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import jakarta.annotation.PostConstruct;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -13,30 +16,37 @@ import org.hatask.Role;
 import org.hatask.integration.EngineAlone;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.context.runner.ContextConsumer;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/** Tests the warnings about a {@link MasterOnly} bean that the master cannot start. */
+/** Tests the refusal of a {@link MasterOnly} bean that the master cannot start. */
 @ExtendWith(OutputCaptureExtension.class)
 class NothingToStartTest {
 
     private final ApplicationContextRunner node = new ApplicationContextRunner()
             .withUserConfiguration(Application.class)
-            .withPropertyValues("ha.standalone=true", "ha.cluster=test")
-            .withBean("poller", Poller.class);
+            .withPropertyValues("ha.standalone=true", "ha.cluster=test");
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
-    static class Application {
+    static class Application {}
+
+    static class Declared {
 
         @Bean(initMethod = "open")
         Plain declared() {
@@ -50,8 +60,13 @@ class NothingToStartTest {
     }
 
     static class Poller extends Plain {
+
+        boolean polling;
+
         @PostConstruct
-        private void begin() {}
+        private void begin() {
+            polling = true;
+        }
     }
 
     static class Initializing extends Plain implements InitializingBean {
@@ -91,22 +106,46 @@ class NothingToStartTest {
         void prepare() {}
     }
 
+    @ParameterizedTest
+    @ValueSource(classes = {Declared.class, Initializing.class, AfterSingletons.class, WithTask.class})
+    void aBeanWithAnInitMethodAndNothingForTheMasterToStartIsRefused(Class<?> type) {
+        node.withUserConfiguration(type).run(refused("has an init method", "every node", "Implement SmartLifecycle"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPollerIsRefusedBeforeItPolls(boolean lazy) {
+        Poller poller = new Poller();
+
+        node.withBean("poller", Poller.class, () -> poller, definition -> definition.setLazyInit(lazy))
+                .run(refused("'poller'", "has an init method"));
+
+        assertThat(poller.polling).isFalse();
+    }
+
     @Test
-    void onlyABeanWithAnInitMethodAndNothingForTheMasterToStartCausesAWarning(CapturedOutput output) {
-        node.withBean("initializing", Initializing.class)
-                .withBean("afterSingletons", AfterSingletons.class)
-                .withBean("lazy", Poller.class, Poller::new, definition -> definition.setLazyInit(true))
-                .withBean("withTask", WithTask.class)
-                .withBean(Plain.class)
-                .withBean(WithSchedules.class)
+    void aBeanWithWorkForTheMasterOrOnlyWithTasksStarts() {
+        node.withBean(WithSchedules.class)
                 .withBean(WithListener.class)
                 .withBean(WithLifecycle.class)
-                .run(context -> assertThat(context).hasNotFailed());
+                .withBean(OnlyTasks.class)
+                .withUserConfiguration(BehindAnInterface.class)
+                .run(context -> assertThat(context.getBean("job")).isNotNull());
+    }
 
-        assertThat(warnings(output))
-                .allMatch(line -> line.contains("WARN") && line.contains("Implement SmartLifecycle"))
-                .map(line -> line.replaceAll(".*bean '(.*?)'.*", "$1"))
-                .containsExactlyInAnyOrder("poller", "declared", "initializing", "afterSingletons", "lazy", "withTask");
+    static class BehindAnInterface {
+        @Bean
+        @Lazy
+        @MasterOnly
+        Runnable job() {
+            return new Job();
+        }
+    }
+
+    static class Job implements Runnable {
+        @Override
+        @Scheduled(cron = "@daily")
+        public void run() {}
     }
 
     @MasterOnly
@@ -126,16 +165,46 @@ class NothingToStartTest {
     }
 
     @Test
-    void aBeanThatOnlyALibraryCallsCausesAWarningUnlessItHasTasks(CapturedOutput output) {
-        node.withUserConfiguration(Functions.class)
-                .withBean(OnlyTasks.class)
-                .withBean(WithSchedules.class)
-                .run(context -> assertThat(context).hasNotFailed());
+    void aBeanThatOnlyALibraryCallsIsRefused() {
+        node.withUserConfiguration(Functions.class).run(refused("'orders'", "has no lifecycle", "SmartLifecycle"));
+    }
 
-        assertThat(output.getAll().lines().filter(line -> line.contains("the annotation has no effect")))
-                .singleElement()
-                .asString()
-                .contains("WARN", "'orders'", "SmartLifecycle");
+    static class ScheduledConsumer extends WithSchedules implements Consumer<String> {
+        @Override
+        public void accept(String order) {}
+    }
+
+    static class SwitchedConsumer extends WithLifecycle implements Consumer<String> {
+        @Override
+        public void accept(String order) {}
+    }
+
+    @Test
+    void aBoundFunctionIsRefusedBesideAScheduleUnlessItStartsItsOwnBinding() {
+        ApplicationContextRunner stream =
+                node.withPropertyValues("spring.cloud.function.definition=audit;parse|orders");
+
+        stream.withBean("orders", ScheduledConsumer.class).run(refused("'orders'", "Spring Cloud Stream"));
+        stream.withBean("orders", SwitchedConsumer.class).run(refused("'orders'", "Spring Cloud Stream"));
+        stream.withBean("orders", SwitchedConsumer.class)
+                .withBean("unbound", ScheduledConsumer.class)
+                .withPropertyValues("spring.cloud.stream.bindings.orders-in-0.consumer.auto-startup=false")
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void anInactiveProfileWithAColdStandbyAllowsPlainBeansButNoBoundFunction(@TempDir Path directory)
+            throws IOException {
+        Files.writeString(directory.resolve("application-prod.yml"), "ha: {topology: primary-backup, standby: cold}");
+        ApplicationContextRunner local =
+                node.withPropertyValues("spring.config.additional-location=" + directory.toUri());
+
+        local.withBean(Plain.class)
+                .withBean(Poller.class)
+                .run(context -> assertThat(context).hasNotFailed());
+        local.withUserConfiguration(Functions.class)
+                .withPropertyValues("spring.cloud.function.definition=orders")
+                .run(refused("'orders'", "Spring Cloud Stream"));
     }
 
     @MasterOnly
@@ -197,18 +266,13 @@ class NothingToStartTest {
     }
 
     @Test
-    void anApplicationWithAColdStandbyGetsNoWarningEvenOnAStandaloneNode(CapturedOutput output) {
+    void anApplicationWithAColdStandbyStartsEvenOnAStandaloneNode() {
         node.withPropertyValues("ha.topology=primary-backup", "ha.standby=COLD")
-                .withUserConfiguration(Functions.class)
+                .withUserConfiguration(Functions.class, Poller.class)
                 .run(context -> assertThat(context).hasNotFailed());
-
-        assertThat(output).doesNotContain("has an init method", "the annotation has no effect");
     }
 
-    private static List<String> warnings(CapturedOutput output) {
-        return output.getAll()
-                .lines()
-                .filter(line -> line.contains("has an init method"))
-                .toList();
+    private static ContextConsumer<AssertableApplicationContext> refused(String... texts) {
+        return context -> assertThat(context).getFailure().hasMessageContainingAll(texts);
     }
 }

@@ -143,7 +143,7 @@ public final class HaReporter {
         StatusInput input = statusInput(joiningSince, view, self, statistics);
         return new HaReport(
                 input.now(),
-                evaluator.evaluate(input).toReport(),
+                toReport(evaluator.evaluate(input)),
                 engine.cluster().name(),
                 architecture.topology(),
                 architecture,
@@ -173,7 +173,17 @@ public final class HaReporter {
         boolean none = engine.components().statuses().isEmpty()
                 && cluster.view().members().stream()
                         .allMatch(node -> node.components().groups().isEmpty());
-        return none ? evaluate().toReport() : report().status();
+        return none ? toReport(evaluate()) : report().status();
+    }
+
+    private HaReport.ClusterStatus toReport(Status evaluated) {
+        HaReport.ClusterStatus status = evaluated.toReport();
+        return new HaReport.ClusterStatus(
+                status.level(),
+                status.since(),
+                architecture.withLimit(status.summary()),
+                status.canRun(),
+                status.concerns());
     }
 
     /** Evaluates the cluster status without polling other nodes. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Do not add free text here.
  *
  * @param master null while there is no master
- * @param more a hint on how to get the full report
+ * @param more a hint on how to get the full report, and whether other machines cannot join
  */
 public record HaOverview(
         StatusOverview status,
@@ -55,6 +55,7 @@ public record HaOverview(
                                 member.state(),
                                 new HealthOverview(member.health().status())))
                         .toList(),
-                "For the full report, set management.endpoints.web.exposure.include=health,ha");
+                report.architecture()
+                        .withLimit("Set management.endpoints.web.exposure.include=health,ha for the full report"));
     }
 }

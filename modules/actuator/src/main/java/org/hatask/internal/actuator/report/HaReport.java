@@ -103,7 +103,7 @@ public record HaReport(
             List<Concern> concerns) {
 
         public ClusterStatus {
-            canRun = Collections.unmodifiableMap(new EnumMap<>(canRun));
+            canRun = canRun.isEmpty() ? Map.of() : Collections.unmodifiableMap(new EnumMap<>(canRun));
             concerns = List.copyOf(concerns);
         }
     }
@@ -193,9 +193,23 @@ public record HaReport(
      * @param election the election strategy
      * @param executes which nodes execute which tasks
      * @param whenTheMasterFails the behavior after a failure of the master
+     * @param developmentServer whether the nodes share the development ZooKeeper of their machine
      */
     public record Architecture(
-            String topology, @Nullable String standby, String election, String executes, String whenTheMasterFails) {}
+            String topology,
+            @Nullable String standby,
+            String election,
+            String executes,
+            String whenTheMasterFails,
+            boolean developmentServer) {
+
+        /** Adds a sentence to the text if the cluster is limited to one machine. */
+        public String withLimit(String text) {
+            return developmentServer
+                    ? text + ". Other machines cannot join, because this node uses the development ZooKeeper"
+                    : text;
+        }
+    }
 
     /**
      * An operator's choice of the master.

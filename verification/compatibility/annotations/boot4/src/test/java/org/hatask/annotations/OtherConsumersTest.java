@@ -119,7 +119,9 @@ class OtherConsumersTest {
         IntegrationFlow flow() {
             return flowWithRole(() -> "order");
         }
+    }
 
+    static class Source {
         @Bean
         @MasterOnly
         @InboundChannelAdapter(channel = "nullChannel", poller = @Poller(fixedDelay = "1000"))
@@ -129,27 +131,51 @@ class OtherConsumersTest {
             lifecycle.setMethodName("read");
             return lifecycle;
         }
+    }
 
+    static class IdleSource {
         @Bean
         @MasterOnly
         @InboundChannelAdapter(channel = "nullChannel", autoStartup = "false", poller = @Poller(fixedDelay = "1000"))
         MethodInvokingMessageSource idleSource() {
-            return source();
+            return new Source().source();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "Chat, has no lifecycle",
+        "Adapter, declares an endpoint",
+        "Source, declares an endpoint",
+        "IdleSource, declares an endpoint"
+    })
+    void aMarkedEndpointFailsTheStartup(String type, String reason) throws ClassNotFoundException {
+        node.withUserConfiguration(Class.forName(getClass().getName() + "$" + type))
+                .run(context -> assertThat(context).getFailure().hasMessageContainingAll(reason, "SmartLifecycle"));
+    }
+
+    static class OwnSwitch extends OrderSwitch {
+
+        OwnSwitch(@Lazy @Qualifier("ownAdapter") Lifecycle consumer) {
+            super(consumer);
+        }
+
+        @EndpointId("ownAdapter")
+        @InboundChannelAdapter(
+                channel = "nullChannel",
+                autoStartup = "${orders.auto:false}",
+                poller = @Poller(fixedDelay = "1000"))
+        public String read() {
+            return "order";
         }
     }
 
     @Test
-    void aMarkedEndpointOrFlowCausesAWarning(CapturedOutput output) {
-        node.withBean("chat", Chat.class)
-                .withBean("adapter", Adapter.class)
-                .withUserConfiguration(Flows.class)
-                .run(context -> await().untilAsserted(() -> assertThat(output)
-                        .contains(
-                                "'chat' has no lifecycle",
-                                "'adapter' declares an endpoint",
-                                "'source' declares an endpoint",
-                                "'idleSource' declares an endpoint",
-                                "'flow' is not started")));
+    void aMarkedLifecycleMayStartItsOwnEndpointAndAFlowWithoutAutoStartupCausesAWarning(CapturedOutput output) {
+        node.withUserConfiguration(Flows.class, OwnSwitch.class).run(context -> {
+            await().until(context.getBean("ownAdapter", Lifecycle.class)::isRunning);
+            await().untilAsserted(() -> assertThat(output).contains("'flow' is not started"));
+        });
     }
 
     static class Orders {

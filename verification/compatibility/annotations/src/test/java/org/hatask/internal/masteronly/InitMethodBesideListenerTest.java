@@ -1,19 +1,16 @@
 package org.hatask.internal.masteronly;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import jakarta.annotation.PostConstruct;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
-import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.kafka.annotation.KafkaListener;
 
-@ExtendWith(OutputCaptureExtension.class)
 class InitMethodBesideListenerTest {
 
     static class WithoutListener {
@@ -37,9 +34,14 @@ class InitMethodBesideListenerTest {
 
     @ParameterizedTest
     @ValueSource(classes = {WithoutListener.class, Jms.class, Rabbit.class, Kafka.class})
-    void anInitMethodCausesAWarningOnlyWithoutAMessageListener(Class<?> type, CapturedOutput output) {
-        MasterOnlyValidator.warnIfIneffective("consumer", type, new RootBeanDefinition(type));
+    void anInitMethodIsRefusedOnlyWithoutAMessageListener(Class<?> type) {
+        try (GenericApplicationContext context = new GenericApplicationContext()) {
+            context.registerBean("consumer", type);
+            context.refresh();
 
-        assertThat(output.getAll().contains("has an init method")).isEqualTo(type == WithoutListener.class);
+            Throwable refusal = catchThrowable(new IdleBeanCheck(context.getBeanFactory(), "consumer", type)::run);
+
+            assertThat(refusal != null).as("%s", refusal).isEqualTo(type == WithoutListener.class);
+        }
     }
 }

@@ -1,0 +1,210 @@
+package org.hatask.internal.profile;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.URL;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.env.PropertySourceLoader;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.Profiles;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.core.io.FileSystemResource;
+import org.springframework.core.io.Resource;
+import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
+import org.springframework.core.io.support.SpringFactoriesLoader;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ResourceUtils;
+import org.springframework.util.StringUtils;
+
+/** The application's own files, without those of its libraries. Each query reads the files again, so ask only during the startup. */
+public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environment environment) {
+
+    private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);
+
+    /** Matches the class directories of Maven, Gradle, IntelliJ IDEA and Eclipse. The group is the directory of the project. */
+    private static final Pattern BUILD_OUTPUT = Pattern.compile(
+            "(file:.*/)(?:target/(?:test-)?classes|build/classes/[^/]+/[^/]+|out/(?:production|test)/[^/]+|bin/[^/]+)/");
+
+    private static final List<String> BUILD_FILES =
+            List.of("pom.xml", "build.gradle", "build.gradle.kts", "settings.gradle", "settings.gradle.kts");
+
+    /**
+     * A property that is set only while a profile is active.
+     *
+     * @param profile a name, or an expression such as {@code prod | staging}
+     */
+    public record ProfileSetting(String property, String profile, String file) {}
+
+    /** Returns false if the main class is in a build directory, as in an IDE. An image may hold unpacked classes, but has no build file. */
+    public boolean isPackaged() {
+        String root = rootOfMainClass();
+        if (root == null) {
+            return false;
+        }
+        Matcher output = BUILD_OUTPUT.matcher(root);
+        return !output.matches()
+                || BUILD_FILES.stream()
+                        .noneMatch(name -> new DefaultResourceLoader()
+                                .getResource(output.group(1) + name)
+                                .exists());
+    }
+
+    /**
+     * Finds an inactive profile that sets the property.
+     *
+     * @param accepts tests the value, in which a placeholder may remain unresolved
+     */
+    public Optional<ProfileSetting> findInInactiveProfile(String property, Predicate<String> accepts) {
+        for (String name : list(Binder.get(environment), "spring.config.name", "application")) {
+            for (Resource file : configurationFiles(name)) {
+                String fileName = String.valueOf(file.getFilename());
+                String suffix = StringUtils.stripFilenameExtension(fileName).substring(name.length());
+                for (PropertySource<?> document : documents(file)) {
+                    Binder values = new Binder(ConfigurationPropertySources.from(document));
+                    String value = values.bind(property, String.class).orElse(null);
+                    if (value == null
+                            || !accepts.test(
+                                    environment.resolvePlaceholders(value).strip())) {
+                        continue;
+                    }
+                    List<String> ofFile = suffix.isEmpty() ? List.of() : List.of(suffix.substring(1));
+                    for (List<String> profiles : List.of(ofFile, list(values, "spring.config.activate.on-profile"))) {
+                        if (!profiles.isEmpty()
+                                && !environment.acceptsProfiles(Profiles.of(profiles.toArray(String[]::new)))) {
+                            return Optional.of(new ProfileSetting(property, String.join(" | ", profiles), fileName));
+                        }
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private List<Resource> configurationFiles(String name) {
+        List<Resource> files = new ArrayList<>();
+        for (String directory : directories(name)) {
+            try {
+                files.addAll(filesIn(directory, name));
+            } catch (IOException | IllegalArgumentException e) {
+                log.debug("No configuration files in {}", directory, e);
+            }
+        }
+        files.removeIf(file -> !String.valueOf(file.getFilename()).matches(Pattern.quote(name) + "(-.+)?\\.\\w+"));
+        return files;
+    }
+
+    private List<Resource> filesIn(String directory, String prefix) throws IOException {
+        if (!directory.startsWith(ResourceUtils.FILE_URL_PREFIX)) {
+            return List.of(
+                    new PathMatchingResourcePatternResolver(classLoader()).getResources(directory + prefix + "*"));
+        }
+        // Spring's resolver would walk the whole tree, and the working directory can be the root of the file system.
+        File path = ResourceUtils.getFile(directory);
+        return (path.getName().equals("*") ? children(path.getParentFile()) : Stream.of(path))
+                .flatMap(ApplicationFiles::children)
+                .filter(file -> file.getName().startsWith(prefix))
+                .<Resource>map(FileSystemResource::new)
+                .toList();
+    }
+
+    private static Stream<File> children(@Nullable File directory) {
+        File[] files = directory == null ? null : directory.listFiles();
+        return files == null ? Stream.empty() : Stream.of(files).sorted();
+    }
+
+    /** Returns the directories in which Spring Boot would find the file of a profile. */
+    private Set<String> directories(String name) {
+        Binder settings = Binder.get(environment);
+        List<String> locations = new ArrayList<>(list(
+                settings,
+                "spring.config.location",
+                "classpath:/",
+                "classpath:/config/",
+                "./",
+                "./config/",
+                "./config/*/"));
+        locations.addAll(list(settings, "spring.config.additional-location"));
+        Set<String> roots = classPathRoots(name);
+        Set<String> directories = new LinkedHashSet<>();
+        for (String location : String.join(";", locations).split(";", -1)) {
+            String path = location.strip().replaceFirst("^optional:", "");
+            String directory = path.substring(0, path.lastIndexOf('/') + 1);
+            if (path.startsWith(ResourceUtils.CLASSPATH_URL_PREFIX)) {
+                roots.forEach(root -> directories.add(root + directory.replaceFirst("^classpath:/?", "")));
+            } else {
+                directories.add("file:" + directory.replaceFirst("^file:", ""));
+            }
+        }
+        return directories;
+    }
+
+    /** Returns the directories on the class path, and the archives that hold the main class or the main configuration file. */
+    private Set<String> classPathRoots(String name) {
+        Set<String> roots = new LinkedHashSet<>();
+        Stream.ofNullable(rootOfMainClass()).forEach(roots::add);
+        classLoader().resources("").filter(ResourceUtils::isFileURL).forEach(root -> roots.add(root.toString()));
+        for (String extension : List.of(".properties", ".yml", ".yaml")) {
+            Stream.ofNullable(classLoader().getResource(name + extension))
+                    .map(URL::toString)
+                    .forEach(file -> roots.add(file.substring(0, file.lastIndexOf('/') + 1)));
+        }
+        return roots;
+    }
+
+    private List<PropertySource<?>> documents(Resource file) {
+        String extension = StringUtils.getFilenameExtension(file.getFilename());
+        for (PropertySourceLoader loader :
+                SpringFactoriesLoader.loadFactories(PropertySourceLoader.class, classLoader())) {
+            if (List.of(loader.getFileExtensions()).contains(String.valueOf(extension))) {
+                try {
+                    return loader.load(file.getDescription(), file);
+                } catch (IOException | RuntimeException e) {
+                    // Spring Boot reports the error when the profile is active.
+                    log.debug("Cannot read {}", file, e);
+                }
+            }
+        }
+        return List.of();
+    }
+
+    /** Returns the URL of the directory or archive that holds the main class, or null if there is no such class. */
+    private @Nullable String rootOfMainClass() {
+        for (String name : beans.getBeanDefinitionNames()) {
+            Class<?> type = beans.getBeanDefinition(name).isAbstract() ? null : beans.getType(name, false);
+            if (type != null && AnnotatedElementUtils.hasAnnotation(type, SpringBootConfiguration.class)) {
+                Class<?> main = ClassUtils.getUserClass(type);
+                URL file = main.getResource(ClassUtils.getClassFileName(main));
+                int depth = StringUtils.countOccurrencesOf(main.getName(), ".") + 1;
+                return file == null ? null : file.toString().replaceFirst("(/[^/]*){" + depth + "}$", "/");
+            }
+        }
+        return null;
+    }
+
+    private ClassLoader classLoader() {
+        return Objects.requireNonNullElse(beans.getBeanClassLoader(), ApplicationFiles.class.getClassLoader());
+    }
+
+    private static List<String> list(Binder binder, String property, String... defaults) {
+        return binder.bind(property, Bindable.listOf(String.class)).orElseGet(() -> List.of(defaults));
+    }
+}
