@@ -9,6 +9,7 @@ import org.hatask.RemoteTaskException;
 import org.hatask.SnoozeException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.definition.RetrySettings;
+import org.hatask.internal.execute.LostChildrenException;
 import org.hatask.internal.health.DatabaseOutages;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -107,7 +108,9 @@ public final class RetryPolicy {
      * outermost one that either list matches decides.
      */
     public boolean covers(Outcome.Failed failed) {
-        if (isRejection(failed) || failed.isCausedBy(SnoozeException.class)) {
+        if (isRejection(failed)
+                || failed.isCausedBy(SnoozeException.class)
+                || failed.isCausedBy(LostChildrenException.class)) {
             return false;
         }
         return listsAllow(failed, settings.retryFor().isEmpty());
@@ -118,6 +121,7 @@ public final class RetryPolicy {
         return settings.onNodeLoss() == NodeLoss.RERUN
                 && failed.rejectionTypes().isEmpty()
                 && !failed.isCausedBy(OutOfMemoryError.class)
+                && !failed.isCausedBy(LostChildrenException.class)
                 && listsAllow(failed, true);
     }
 

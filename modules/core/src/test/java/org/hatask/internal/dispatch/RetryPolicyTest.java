@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.codec.exceptions.TextOnlyExceptionShape.TEXT_ONLY;
 
+import org.hatask.internal.execute.LostChildrenException;
 import jakarta.validation.ConstraintViolationException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -174,6 +175,7 @@ class RetryPolicyTest {
                 Arguments.of("a cycle without a match", cycleWith(new Exception()), false),
                 Arguments.of("the replacement from a nested call", nested, true),
                 Arguments.of("the same as a cause", new IllegalStateException(nested), true),
+                Arguments.of("lost children", new IOException(new LostChildrenException("", "")), false),
                 Arguments.of("a snooze", new IOException(new SnoozeException(Duration.ofSeconds(1))), false));
     }
 

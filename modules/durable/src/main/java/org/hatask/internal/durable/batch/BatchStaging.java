@@ -22,6 +22,7 @@ import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.execute.Children;
+import org.hatask.internal.execute.LostChildrenException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -73,6 +74,9 @@ public final class BatchStaging implements Children {
     private boolean isInDoubt;
 
     private volatile Phase phase = Phase.OPEN;
+
+    /** Whether other threads may have submitted tasks that were meant as children. */
+    private volatile boolean hasLostChildren;
 
     /**
      * @param then the staged {@code then} task; null to keep that of an earlier attempt
@@ -143,6 +147,10 @@ public final class BatchStaging implements Children {
 
     /** Adds new tasks as children. Either all are added or none. */
     public List<TaskRecord> add(List<TaskRecord> submitted) {
+        if (ParallelStreams.isInside()) {
+            hasLostChildren = true;
+        }
+        requireAllChildren();
         lock.lock();
         try {
             boolean joins = tasks.joinsTransaction();
@@ -176,6 +184,16 @@ public final class BatchStaging implements Children {
             return children;
         } finally {
             lock.unlock();
+        }
+    }
+
+    private void requireAllChildren() {
+        if (hasLostChildren) {
+            throw new LostChildrenException(
+                    "Batch " + id
+                            + " has failed, because its tasks are submitted in a parallel stream. The tasks of the stream's other"
+                            + " threads are no children of the batch, and some of them may have started.",
+                    "Submit the tasks in a sequential stream, or with HaTasks.submitAll.");
         }
     }
 
@@ -269,6 +287,8 @@ public final class BatchStaging implements Children {
 
     @Override
     public void seal() {
+        // The parent may have caught the exception.
+        requireAllChildren();
         lock.lock();
         try {
             List<TaskRecord> success =

@@ -1,6 +1,7 @@
 package org.hatask.integration.durable.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.integration.durable.batch.BatchJobs.BROKEN;
@@ -212,6 +213,26 @@ class BatchesTest {
 
         assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(2);
         eventually(() -> STARTED.contains(9));
+    }
+
+    @Test
+    void aBatchFailsIfItsOwnThreadSubmitsInAParallelStream() {
+        Runnable parallel = () -> IntStream.of(1).parallel().forEach(i -> submitParts(tasks, i));
+
+        assertThatThrownBy(() -> tasks.batch("close", parallel))
+                .hasMessageContainingAll("parallel stream", "may have started");
+        assertThatThrownBy(() -> tasks.batch("close", () -> catchThrowable(parallel::run)))
+                .hasMessageContaining("parallel stream");
+    }
+
+    @Test
+    void eachElementOfAParallelStreamCanStartItsOwnBatch() {
+        List<String> ids = IntStream.of(1, 2)
+                .parallel()
+                .mapToObj(i -> tasks.batch("close", () -> submitParts(tasks, i)))
+                .toList();
+
+        ids.forEach(id -> assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(1));
     }
 
     @Test
