@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
 import org.springframework.asm.Handle;
@@ -18,19 +17,27 @@ import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the calls of instance methods in the bytecode of a class. Only a warning may depend on the result.
+ * Finds the calls of methods in the bytecode of a class.
  *
  * <p>A call on {@code this} and a call on an injected proxy are the same instruction. To distinguish them, an instance follows the
- * operand stack of one method, and marks the slots that hold {@code this}.
+ * operand stack of one method, and marks the slots that hold {@code this}. In a static method, the first parameter takes that place, because
+ * Kotlin compiles lambdas and default arguments to such methods.
  */
 final class MethodCalls extends MethodVisitor implements Opcodes {
 
     /**
-     * @param caller the name of the calling method
+     * @param callerSignature the name and the descriptor of the calling method
      * @param owner the declared type of the called object, in the notation of class files
      * @param signature the name and the descriptor of the called method
+     * @param isVirtual whether an override can receive the call, unlike a call of a static method or on {@code super}
      */
-    record Call(String caller, String owner, String signature, boolean onThis) {}
+    record Call(String callerSignature, String owner, String signature, boolean onThis, boolean isVirtual) {
+
+        /** Returns the name of the calling method. The compiler turns a lambda in the method m into a method such as lambda$m$0. */
+        String caller() {
+            return callerSignature.replaceFirst("^(?:lambda\\$(\\w+)\\$|([^(]+)).*", "$1$2");
+        }
+    }
 
     private final String caller;
     private final Set<Call> calls;
@@ -43,16 +50,14 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
         this.calls = calls;
     }
 
-    /** Returns the calls and method references in the methods and lambdas of the class, except for those on {@code super}. */
+    /** Returns the calls and method references in the methods and lambdas of the class. */
     static Set<Call> in(Class<?> type) throws IOException {
         Set<Call> calls = new LinkedHashSet<>();
         ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
             @Override
-            public @Nullable MethodVisitor visitMethod(
+            public MethodVisitor visitMethod(
                     int access, String name, String descriptor, String generics, String[] exceptions) {
-                // The compiler turns a lambda in the method m into a method such as lambda$m$0.
-                String caller = name.replaceFirst("^lambda\\$(\\w+)\\$.*", "$1");
-                return (access & (ACC_STATIC | ACC_BRIDGE)) != 0 ? null : new MethodCalls(caller, calls);
+                return new MethodCalls(name + descriptor, calls);
             }
         };
         try (InputStream file = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
@@ -86,16 +91,16 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
     @Override
     public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
         boolean onThis = invoke(descriptor, opcode == INVOKESTATIC ? 0 : 1);
-        if (opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE) {
-            calls.add(new Call(caller, owner, name + descriptor, onThis));
-        }
+        calls.add(new Call(
+                caller, owner, name + descriptor, onThis, opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE));
     }
 
     @Override
     public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
         boolean onThis = invoke(descriptor, 0);
         if (arguments.length > 1 && arguments[1] instanceof Handle method) {
-            calls.add(new Call(caller, method.getOwner(), method.getName() + method.getDesc(), onThis));
+            boolean isVirtual = method.getTag() == H_INVOKEVIRTUAL || method.getTag() == H_INVOKEINTERFACE;
+            calls.add(new Call(caller, method.getOwner(), method.getName() + method.getDesc(), onThis, isVirtual));
         }
     }
 

@@ -163,7 +163,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
         }
     }
 
-    private static Set<String> requires(TaskMethod task) {
+    static Set<String> requires(TaskMethod task) {
         List<String> declared = requireNonNullElse(
                 task.override().requires(), List.of(task.annotation().requires()));
         Set<String> labels = Labels.parse(declared.stream().map(task.placeholders()));

@@ -14,6 +14,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.Balance;
 import org.hatask.HaTask;
+import org.hatask.MasterOnly;
 import org.hatask.Role;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.text.OneLine;
@@ -152,6 +153,53 @@ public final class TaskDefinitionFactory {
                 .forEach((method, found) ->
                         tasks.put(method, definition(taskMethod(beanName, beanClass, method, found), expressions)));
         return tasks;
+    }
+
+    /** Refuses a call on {@code this} that would give a wrong result, and warns of the other ones. */
+    public void checkCallsOnThis(String beanName, Class<?> anyClass, @Nullable MasterOnly masterOnly) {
+        Class<?> beanClass = ClassUtils.getUserClass(anyClass);
+        List<TaskMethod> tasks = annotatedMethods(beanClass).entrySet().stream()
+                .map(each -> taskMethod(beanName, beanClass, each.getKey(), each.getValue()))
+                .toList();
+        CallsOnThis.check(beanClass, tasks, refusedMethods(beanName, beanClass).keySet(), masterOnly);
+    }
+
+    /**
+     * Returns the methods that would be tasks with a {@linkplain TaskMethod#requirement() requirement} if they were public, each with the
+     * message that refuses its call.
+     */
+    public Map<Method, String> refusedMethods(String beanName, Class<?> anyClass) {
+        Class<?> beanClass = ClassUtils.getUserClass(anyClass);
+        HaTask annotation = AnnotatedElementUtils.getMergedAnnotation(beanClass, HaTask.class);
+        Map<Method, String> refused = new LinkedHashMap<>();
+        if (annotation == null) {
+            return refused;
+        }
+        for (Method method :
+                ReflectionUtils.getUniqueDeclaredMethods(beanClass, TaskDefinitionFactory::lacksOnlyPublic)) {
+            TaskMethod task = taskMethod(beanName, beanClass, method, new FoundAnnotation(annotation, false));
+            String requirement = task.requirement();
+            if (requirement != null) {
+                refused.put(
+                        method,
+                        task.where() + " was not called. The @HaTask of its class " + requirement
+                                + ", but applies only to public methods, so this method would run at once on the caller's node."
+                                + " Make the method public, or move it to a bean without @HaTask.");
+            }
+        }
+        return refused;
+    }
+
+    private static boolean lacksOnlyPublic(Method method) {
+        Class<?> parent = method.getDeclaringClass().getSuperclass();
+        Method overridden = parent == null
+                ? null
+                : ReflectionUtils.findMethod(parent, method.getName(), method.getParameterTypes());
+        return (method.getModifiers() & (Modifier.PUBLIC | Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) == 0
+                && !method.isSynthetic()
+                && AnnotatedElementUtils.isAnnotated(method.getDeclaringClass(), HaTask.class)
+                && (overridden == null || lacksOnlyPublic(overridden))
+                && !SpringCallbacks.mayCall(method);
     }
 
     private TaskMethod taskMethod(String beanName, Class<?> beanClass, Method method, FoundAnnotation found) {

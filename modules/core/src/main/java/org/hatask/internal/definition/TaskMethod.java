@@ -58,6 +58,18 @@ record TaskMethod(
         return requireNonNullElse(override.role(), annotation.role());
     }
 
+    /** Returns what the declaration requires beyond a run on some node, as a part of a sentence, or null if it requires nothing. */
+    @Nullable
+    String requirement() {
+        if (isDurable()) {
+            return "is durable";
+        }
+        if (declaredRole() != Role.ANY) {
+            return "has the role " + declaredRole();
+        }
+        return Placement.requires(this).isEmpty() ? null : "requires labels";
+    }
+
     /** Returns the strategy that is set for this task alone, and so neither by a type's annotation nor by the default. */
     Balance ownBalance() {
         return requireNonNullElse(override.balance(), isAnnotatedItself ? annotation.balance() : Balance.DEFAULT);

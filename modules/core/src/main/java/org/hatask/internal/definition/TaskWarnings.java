@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,7 +15,6 @@ import org.hatask.Role;
 import org.hatask.internal.codec.StateFormat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.Type;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -41,21 +39,16 @@ public final class TaskWarnings {
         tasks.stream().filter(TaskDefinition::isDurable).forEach(this::warnOfEntities);
         tasks.forEach(this::warnOfFiles);
         tasks.forEach(task -> taskMethods.add(task.signature().method()));
-        try {
-            collectMasterTasks(ClassUtils.getUserClass(beanClass), tasks);
-            warnOfCallsOnThis(ClassUtils.getUserClass(beanClass), tasks);
-        } catch (IOException | RuntimeException | LinkageError e) {
-            log.debug("Cannot read {}, so calls of its tasks on 'this' are not reported", beanClass, e);
-        }
+        tasks.forEach(task -> collectIfMasterTask(ClassUtils.getUserClass(beanClass), task));
     }
 
-    private void collectMasterTasks(Class<?> beanClass, Collection<TaskDefinition> tasks) {
-        bySignature(beanClass, tasks).forEach((signature, task) -> {
-            if (task.placement().role() == Role.MASTER && task.placement().offRole() == OffRole.FORWARD) {
-                hierarchy(beanClass)
+    private void collectIfMasterTask(Class<?> beanClass, TaskDefinition task) {
+        if (task.placement().role() == Role.MASTER && task.placement().offRole() == OffRole.FORWARD) {
+            for (String signature : CallsOnThis.signaturesOf(task.signature().method(), beanClass)) {
+                CallsOnThis.hierarchy(beanClass)
                         .forEach(type -> masterTasks.put(Type.getInternalName(type) + "." + signature, task));
             }
-        });
+        }
     }
 
     /** Logs the warnings for the schedules of a bean that runs on every node. Call {@link #check} for all tasks first. */
@@ -135,47 +128,5 @@ public final class TaskWarnings {
 
     private static boolean isEntity(Class<?> type) {
         return MergedAnnotations.from(type).isPresent("jakarta.persistence.Entity");
-    }
-
-    private static void warnOfCallsOnThis(Class<?> beanClass, Collection<TaskDefinition> tasks) throws IOException {
-        Map<String, TaskDefinition> bySignature = bySignature(beanClass, tasks);
-        for (Class<?> type : hierarchy(beanClass)) {
-            for (MethodCalls.Call call : MethodCalls.in(type)) {
-                TaskDefinition task = bySignature.get(call.signature());
-                if (task != null && call.onThis()) {
-                    log.warn(
-                            "{}.{}() calls {}() on 'this', which bypasses @HaTask. Task {} then runs as an ordinary method on"
-                                    + " the caller's node and thread, and is neither stored nor retried. Move the task to"
-                                    + " another bean, or inject the bean into itself with @Lazy and call the task on that field.",
-                            type.getName(),
-                            call.caller(),
-                            task.signature().method().getName(),
-                            task);
-                }
-            }
-        }
-    }
-
-    private static Map<String, TaskDefinition> bySignature(Class<?> beanClass, Collection<TaskDefinition> tasks) {
-        // A generic supertype calls a task by the signature of its bridge method.
-        Map<String, TaskDefinition> bySignature = new HashMap<>();
-        for (Method method : beanClass.getMethods()) {
-            Method target = AopUtils.getMostSpecificMethod(method, beanClass);
-            tasks.stream()
-                    .filter(task -> task.signature().method().equals(target))
-                    .forEach(task -> bySignature.put(method.getName() + Type.getMethodDescriptor(method), task));
-        }
-        return bySignature;
-    }
-
-    /** Returns the class and its supertypes, without those of the JDK. */
-    private static Set<Class<?>> hierarchy(Class<?> beanClass) {
-        Set<Class<?>> types = new LinkedHashSet<>(ClassUtils.getAllInterfacesForClassAsSet(beanClass));
-        for (Class<?> type = beanClass; type != null; type = type.getSuperclass()) {
-            types.add(type);
-        }
-        // For example, Consumer.andThen calls accept on 'this', which the application cannot change.
-        types.removeIf(type -> type.getClassLoader() == null);
-        return types;
     }
 }

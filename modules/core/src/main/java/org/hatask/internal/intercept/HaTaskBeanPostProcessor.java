@@ -4,10 +4,13 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.hatask.MasterOnly;
 import org.hatask.internal.definition.InvalidTaskException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskDefinitionFactory;
@@ -84,6 +87,10 @@ public final class HaTaskBeanPostProcessor extends ProxyingPostProcessor {
     /** Returns the tasks with their timings. An expression in {@code @Scheduled} may call other beans, so these must be complete. */
     Map<Method, TaskDefinition> definitionsWithTimings(String beanName, Class<?> type) {
         return definitions.get().definitions(beanName, type, new EmbeddedValueResolver(beans));
+    }
+
+    void checkCallsOnThis(String beanName, Class<?> type, @Nullable MasterOnly masterOnly) {
+        definitions.get().checkCallsOnThis(beanName, type, masterOnly);
     }
 
     /** Returns whether the type has tasks. The result is cached, because scanning all methods of all beans is slow. */
@@ -207,9 +214,25 @@ public final class HaTaskBeanPostProcessor extends ProxyingPostProcessor {
         return intercepted(bean, proxyName, target, new HaTaskInterceptor(tasks, engine, () -> null, true));
     }
 
+    private Object guardNonPublicMethods(Object bean, String beanName, Class<?> target) {
+        Map<Method, String> refusals = definitions.get().refusedMethods(beanName, target);
+        if (refusals.isEmpty()) {
+            return bean;
+        }
+        Set<String> ownTasks = definitions(beanName, target).values().stream()
+                .map(TaskDefinition::name)
+                .collect(Collectors.toSet());
+        Supplier<@Nullable Object> spy = TestSupport.spyBeingStubbed(bean);
+        return advise(bean, beanName, 0, new NonPublicCallGuard(refusals, ownTasks, () -> spy.get() != null).advisor());
+    }
+
     private Object intercepted(Object bean, String beanName, Class<?> target, MethodInterceptor interceptor) {
         try {
-            return advise(bean, beanName, 0, new DefaultPointcutAdvisor(interceptor));
+            return advise(
+                    guardNonPublicMethods(bean, beanName, target),
+                    beanName,
+                    0,
+                    new DefaultPointcutAdvisor(interceptor));
         } catch (AopConfigException e) {
             throw new InvalidTaskException(
                     "Bean '" + beanName + "' of " + target.getName() + " has tasks but cannot be proxied: "

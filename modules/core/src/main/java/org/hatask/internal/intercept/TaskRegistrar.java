@@ -107,7 +107,8 @@ public final class TaskRegistrar {
             if (type == null) {
                 continue;
             }
-            if (beans.findAnnotationOnBean(definitionName(beanName), MasterOnly.class, false) == null) {
+            MasterOnly masterOnly = beans.findAnnotationOnBean(definitionName(beanName), MasterOnly.class, false);
+            if (masterOnly == null) {
                 onEveryNode.add(type);
             }
             boolean hasTasks = processor.hasTasks(type);
@@ -121,6 +122,7 @@ public final class TaskRegistrar {
                 Collection<TaskDefinition> tasks =
                         processor.definitionsWithTimings(beanName, type).values();
                 checkProxied(beanName, bean, tasks);
+                processor.checkCallsOnThis(beanName, type, masterOnly);
                 warnings.check(type, tasks);
                 tasks.forEach(task -> add(byName, task));
             }
@@ -140,6 +142,29 @@ public final class TaskRegistrar {
         registry = new TaskRegistry(byName.values(), configuredLimits(byName.values()), onFailure);
         processor.onTasksCollected(registry());
         warnIfSchedulingIsOff();
+    }
+
+    /** Refuses the beans with tasks in a child context that has no HA Task of its own, because nothing intercepts their calls. */
+    public void checkChildContext(ConfigurableListableBeanFactory child) {
+        if (child.getBeanNamesForType(HaTaskBeanPostProcessor.class, true, false).length > 0) {
+            return;
+        }
+        for (String beanName : child.getBeanDefinitionNames()) {
+            Object bean = child.getSingleton(beanName);
+            Class<?> type = child.getBeanDefinition(beanName).isAbstract()
+                    ? null
+                    : AutoProxyUtils.determineTargetClass(child, beanName);
+            if (type != null
+                    && processor.hasTasks(type)
+                    && HaTaskInterceptor.findAdvisor(bean) == null
+                    && (bean == null || !TestSupport.isMock(bean))) {
+                throw new InvalidTaskException(
+                        "Bean '" + beanName + "' of "
+                                + ClassUtils.getUserClass(type).getName()
+                                + " has tasks, but is in a child context, where its methods would run as ordinary methods.",
+                        "Declare the bean only in the application's main context.");
+            }
+        }
     }
 
     /** Follows Spring, which needs {@code @EnableScheduling} and does not schedule the methods of a mock. */

@@ -287,6 +287,10 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return configuredBalancer != null ? configuredBalancer : newLoadBalancer(new CandidateSupplier());
     }
 
+    void checkChildContext(ConfigurableApplicationContext child) {
+        registrar.checkChildContext(child.getBeanFactory());
+    }
+
     /** Creates the load balancer now if the application has configured it, so that a mistake there stops the startup. */
     void checkLoadBalancer() {
         if (isLoadBalancerConfigured()) {

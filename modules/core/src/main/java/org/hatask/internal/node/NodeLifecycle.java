@@ -40,6 +40,7 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.util.function.SingletonSupplier;
@@ -172,6 +173,9 @@ public final class NodeLifecycle
     @Override
     public void onApplicationEvent(ContextRefreshedEvent event) {
         if (event.getApplicationContext() != context) {
+            if (event.getApplicationContext() instanceof ConfigurableApplicationContext child) {
+                engine.checkChildContext(child);
+            }
             return;
         }
         // Not earlier, because the application's listeners also receive the events of the balancer's context.

@@ -86,7 +86,7 @@ class TaskWarningsTest {
 
     @Test
     void eachMethodThatCallsATaskOnThisIsReportedOnce(CapturedOutput output) {
-        new TaskWarnings().check(Desk.class, List.of(Tasks.of(Desk.class, "accept")));
+        Tasks.factory(role -> role).checkCallsOnThis("desk", Desk.class, null);
 
         Pattern warning = Pattern.compile("(\\w+)\\(\\) calls accept\\(\\) on 'this'.*Task close.*@Lazy");
         assertThat(warning.matcher(output.toString()).results().map(match -> match.group(1)))

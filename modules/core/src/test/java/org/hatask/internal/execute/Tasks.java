@@ -1,5 +1,7 @@
 package org.hatask.internal.execute;
 
+import org.hatask.Role;
+import java.util.function.UnaryOperator;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
@@ -42,11 +44,13 @@ public final class Tasks {
         return of(beanName, beanClass, methodName, text -> text);
     }
 
+    public static TaskDefinitionFactory factory(UnaryOperator<Role> roles) {
+        return new TaskDefinitionFactory(text -> text, DEFAULTS, roles, any -> null, Balance.ROUND_ROBIN, Map.of());
+    }
+
     private static TaskDefinition of(
             String beanName, Class<?> beanClass, String methodName, StringValueResolver expressions) {
-        Map<Method, TaskDefinition> tasks = new TaskDefinitionFactory(
-                        text -> text, DEFAULTS, role -> role, any -> null, Balance.ROUND_ROBIN, Map.of())
-                .definitions(beanName, beanClass, expressions);
+        Map<Method, TaskDefinition> tasks = factory(role -> role)                .definitions(beanName, beanClass, expressions);
         return tasks.entrySet().stream()
                 .filter(entry -> entry.getKey().getName().equals(methodName))
                 .findFirst()

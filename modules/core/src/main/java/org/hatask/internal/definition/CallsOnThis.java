@@ -1,0 +1,241 @@
+package org.hatask.internal.definition;
+
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Executable;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.hatask.MasterOnly;
+import org.hatask.Role;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.asm.Type;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.context.Lifecycle;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Checks the calls of a bean's tasks on {@code this}, which bypass the proxy. Refuses such a call if the task has a {@linkplain
+ * TaskMethod#requirement() requirement}, and an <em>entry</em> leads to the call. An entry is a constructor, or a method that is no task
+ * and that another bean or Spring can call. Every other call causes a warning. Used by one thread.
+ */
+final class CallsOnThis {
+
+    private static final Logger log = LoggerFactory.getLogger(CallsOnThis.class);
+
+    private static final String REMEDY =
+            "Move the task to another bean, or inject the bean into itself with @Lazy and call the"
+                    + " task on that field. If an ordinary call is meant, move the task's body to a private method, and call that method.";
+
+    private final Class<?> beanClass;
+    private final @Nullable MasterOnly masterOnly;
+    private final Map<String, TaskMethod> tasksBySignature = new HashMap<>();
+
+    /** The methods and constructors of the class and its supertypes, with their calls on {@code this}. Subclasses come first. */
+    private final Map<Executable, List<MethodCalls.Call>> calls = new LinkedHashMap<>();
+
+    private CallsOnThis(Class<?> beanClass, Collection<TaskMethod> tasks, @Nullable MasterOnly masterOnly)
+            throws IOException {
+        this.beanClass = beanClass;
+        this.masterOnly = masterOnly;
+        for (TaskMethod task : tasks) {
+            signaturesOf(task.method(), beanClass).forEach(signature -> tasksBySignature.put(signature, task));
+        }
+        for (Class<?> type : hierarchy(beanClass)) {
+            Map<String, List<MethodCalls.Call>> byCaller = new HashMap<>();
+            List<Executable> members = new ArrayList<>(List.of(type.getDeclaredMethods()));
+            members.addAll(List.of(type.getDeclaredConstructors()));
+            for (Executable member : members) {
+                calls.put(member, byCaller.computeIfAbsent(signature(member), any -> new ArrayList<>()));
+            }
+            for (MethodCalls.Call call : MethodCalls.in(type)) {
+                if (call.onThis()) {
+                    byCaller.computeIfAbsent(call.callerSignature(), any -> new ArrayList<>())
+                            .add(call);
+                }
+            }
+        }
+    }
+
+    /** @param refusedMethods the methods whose calls the proxy refuses, and which are therefore no entries */
+    static void check(
+            Class<?> beanClass,
+            Collection<TaskMethod> tasks,
+            Set<Method> refusedMethods,
+            @Nullable MasterOnly masterOnly) {
+        CallsOnThis found;
+        try {
+            found = new CallsOnThis(beanClass, tasks, masterOnly);
+        } catch (IOException | RuntimeException | LinkageError e) {
+            log.debug("Cannot read {}, so calls of its tasks on 'this' are not checked", beanClass, e);
+            return;
+        }
+        found.calls.keySet().stream()
+                .filter(member -> found.isEntry(member) && !refusedMethods.contains(member))
+                .forEach(found::refuseCallsFrom);
+        found.warn();
+    }
+
+    private boolean isEntry(Executable member) {
+        if (!(member instanceof Method method)) {
+            return true;
+        }
+        int modifiers = method.getModifiers();
+        boolean isPrivate = Modifier.isPrivate(modifiers);
+        // A final method runs on the proxy, so its calls on 'this' are dispatched.
+        if (method.isSynthetic() || Modifier.isStatic(modifiers) || (Modifier.isFinal(modifiers) && !isPrivate)) {
+            return false;
+        }
+        if (!isPrivate
+                && (tasksBySignature.containsKey(signature(method))
+                        || !method.equals(find(beanClass, signature(method))))) {
+            return false;
+        }
+        return !(isPrivate || Modifier.isProtected(modifiers)) || SpringCallbacks.mayCall(method);
+    }
+
+    private void refuseCallsFrom(Executable entry) {
+        Set<Executable> reached = new HashSet<>(Set.of(entry));
+        Deque<Executable> open = new ArrayDeque<>(reached);
+        while (!open.isEmpty()) {
+            for (MethodCalls.Call call : calls.getOrDefault(open.remove(), List.of())) {
+                Executable called = target(call);
+                TaskMethod task = call.isVirtual() ? tasksBySignature.get(call.signature()) : null;
+                if (task != null) {
+                    refuseUnlessMeant(entry, call, task);
+                } else if (called != null && reached.add(called)) {
+                    open.add(called);
+                }
+            }
+        }
+    }
+
+    private void refuseUnlessMeant(Executable entry, MethodCalls.Call call, TaskMethod task) {
+        String requirement = task.requirement();
+        if (requirement == null || meetsRequirement(entry, task)) {
+            return;
+        }
+        String name = entry instanceof Constructor
+                ? "A constructor of " + beanClass.getName()
+                : beanClass.getName() + "." + entry.getName() + "()";
+        String helper =
+                entry instanceof Method && !call.caller().equals(entry.getName()) ? " in " + call.caller() + "()" : "";
+        throw new InvalidTaskException(
+                name + " calls " + task.method().getName() + "() on 'this'" + helper + ", which bypasses @HaTask. Task "
+                        + task.name() + " " + requirement
+                        + ", but would run at once, as an ordinary method on the caller's node.",
+                REMEDY + " If only tasks use the calling method, make it private.");
+    }
+
+    /** Recognizes a node that initializes itself with its {@code ALL} task, and code that Spring starts only on the task's master. */
+    private boolean meetsRequirement(Executable entry, TaskMethod task) {
+        if (task.isDurable() || !Placement.requires(task).isEmpty()) {
+            return false;
+        }
+        MergedAnnotations annotations = MergedAnnotations.from(entry);
+        if (task.declaredRole() == Role.ALL) {
+            return entry instanceof Constructor
+                    || annotations.isPresent("jakarta.annotation.PostConstruct")
+                    || isImplementationOf(InitializingBean.class, "afterPropertiesSet", entry);
+        }
+        return task.declaredRole() == Role.MASTER
+                && masterOnly != null
+                && task.resolve(masterOnly.group())
+                        .equals(task.resolve(task.annotation().group()))
+                && (isImplementationOf(Lifecycle.class, "start", entry)
+                        || isImplementationOf(Lifecycle.class, "stop", entry)
+                        || annotations.stream()
+                                .anyMatch(each -> each.getType().getSimpleName().matches("Schedule[ds]|.*Listener")));
+    }
+
+    private boolean isImplementationOf(Class<?> type, String name, Executable entry) {
+        return type.isAssignableFrom(beanClass) && entry.getName().equals(name);
+    }
+
+    private void warn() {
+        Set<String> reported = new HashSet<>();
+        calls.forEach((caller, made) -> {
+            if (Modifier.isStatic(caller.getModifiers()) || (caller instanceof Method method && method.isBridge())) {
+                return;
+            }
+            for (MethodCalls.Call call : made) {
+                TaskMethod task = call.isVirtual() ? tasksBySignature.get(call.signature()) : null;
+                String place = caller.getDeclaringClass().getName() + "." + call.caller();
+                if (task != null && reported.add(place + " " + task.name())) {
+                    log.warn(
+                            "{}() calls {}() on 'this', which bypasses @HaTask. Task {} then runs as an ordinary method on"
+                                    + " the caller's node and thread, and is neither stored nor retried. {}",
+                            place,
+                            task.method().getName(),
+                            task.name(),
+                            REMEDY);
+                }
+            }
+        });
+    }
+
+    /** Returns the method that the call reaches, or null if that is a method of the JDK or of another class. */
+    private @Nullable Executable target(MethodCalls.Call call) {
+        Executable declared = calls.keySet().stream()
+                .map(Executable::getDeclaringClass)
+                .filter(type -> Type.getInternalName(type).equals(call.owner()))
+                .findFirst()
+                .map(owner -> find(owner, call.signature()))
+                .orElse(null);
+        boolean isFixed = !call.isVirtual() || (declared != null && Modifier.isPrivate(declared.getModifiers()));
+        return isFixed ? declared : find(beanClass, call.signature());
+    }
+
+    /** Returns the implementation that the type declares or inherits. */
+    private @Nullable Executable find(Class<?> type, String signature) {
+        return calls.keySet().stream()
+                .filter(member -> member.getDeclaringClass().isAssignableFrom(type)
+                        && !Modifier.isAbstract(member.getModifiers())
+                        && signature.startsWith(member instanceof Method ? member.getName() : "<init>")
+                        && signature(member).equals(signature))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static String signature(Executable member) {
+        return member instanceof Method method
+                ? method.getName() + Type.getMethodDescriptor(method)
+                : "<init>" + Type.getConstructorDescriptor((Constructor<?>) member);
+    }
+
+    /** Returns the signatures by which a task is called. A generic supertype uses that of a bridge method. */
+    static List<String> signaturesOf(Method task, Class<?> beanClass) {
+        return Arrays.stream(beanClass.getMethods())
+                .filter(method -> method.getName().equals(task.getName())
+                        && AopUtils.getMostSpecificMethod(method, beanClass).equals(task))
+                .map(CallsOnThis::signature)
+                .toList();
+    }
+
+    /** Returns the class, its superclasses and then its interfaces, without those of the JDK. */
+    static Set<Class<?>> hierarchy(Class<?> beanClass) {
+        Set<Class<?>> types = new LinkedHashSet<>();
+        for (Class<?> type = beanClass; type != null; type = type.getSuperclass()) {
+            types.add(type);
+        }
+        types.addAll(ClassUtils.getAllInterfacesForClassAsSet(beanClass));
+        // For example, Consumer.andThen calls accept on 'this', which the application cannot change.
+        types.removeIf(type -> type.getClassLoader() == null);
+        return types;
+    }
+}

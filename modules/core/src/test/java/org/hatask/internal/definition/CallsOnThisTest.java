@@ -1,0 +1,216 @@
+package org.hatask.internal.definition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import org.hatask.Delivery;
+import org.hatask.HaTask;
+import org.hatask.MasterOnly;
+import org.hatask.Role;
+import org.hatask.internal.execute.Tasks;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.event.EventListener;
+import org.springframework.scheduling.annotation.Scheduled;
+
+@ExtendWith(OutputCaptureExtension.class)
+class CallsOnThisTest {
+
+    static class Desk {
+        @HaTask(delivery = Delivery.DURABLE)
+        public void mail(String address) {}
+
+        @HaTask(role = Role.MASTER)
+        public void settle() {}
+
+        @HaTask(role = Role.WORKER)
+        public void price() {}
+
+        @HaTask(role = Role.ALL)
+        public void reload() {}
+
+        @HaTask(requires = "gpu")
+        public void render() {}
+
+        @HaTask
+        public void anywhere() {}
+    }
+
+    static class Direct extends Desk {
+        public void order() {
+            mail("a");
+        }
+    }
+
+    static class ThroughHelpers extends Desk {
+        void close() {
+            prepare();
+        }
+
+        protected void prepare() {
+            finish(this);
+        }
+
+        private static void finish(Desk desk) {
+            desk.settle();
+        }
+    }
+
+    static class InLambda extends Desk {
+        public void all(List<String> shares) {
+            shares.forEach(share -> price());
+        }
+    }
+
+    static class ByReference extends Desk {
+        public void all(List<String> addresses) {
+            addresses.forEach(this::mail);
+        }
+    }
+
+    static class ThroughSuper extends Direct {
+        @Override
+        public void order() {
+            anywhere();
+            super.order();
+        }
+    }
+
+    static class InPrivateListener extends Desk {
+        @EventListener
+        @SuppressWarnings("UnusedMethod") // Spring calls it.
+        private void changed() {
+            reload();
+        }
+    }
+
+    static class InConstructor extends Desk {
+        InConstructor() {
+            render();
+        }
+    }
+
+    static class OverloadThatIsNoTask extends Desk {
+        public void mail() {
+            mail("everybody");
+        }
+    }
+
+    @MasterOnly(group = "feeds")
+    static class OnAnotherMaster extends Desk {
+        @Scheduled(fixedDelay = 1000)
+        public void poll() {
+            settle();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "Direct, Direct.order() calls mail() on 'this', is durable",
+        "ThroughHelpers, ThroughHelpers.close() calls settle() on 'this' in finish(), has the role MASTER",
+        "InLambda, InLambda.all() calls price(), has the role WORKER",
+        "ByReference, ByReference.all() calls mail(), is durable",
+        "ThroughSuper, ThroughSuper.order() calls mail(), is durable",
+        "InPrivateListener, InPrivateListener.changed() calls reload(), has the role ALL",
+        "InConstructor, A constructor of, requires labels",
+        "OverloadThatIsNoTask, OverloadThatIsNoTask.mail() calls mail(), is durable",
+        "OnAnotherMaster, OnAnotherMaster.poll() calls settle(), has the role MASTER"
+    })
+    void aCallFromOutsideTheTasksIsRefused(String name, String place, String requirement) throws Exception {
+        Class<?> type = Class.forName(getClass().getName() + "$" + name);
+
+        assertThatThrownBy(() -> check(type))
+                .isInstanceOf(InvalidTaskException.class)
+                .hasMessageContainingAll(place, requirement, "@Lazy");
+    }
+
+    static class TaskWithHelper extends Desk {
+        @HaTask(role = Role.MASTER)
+        public void close(int days) {
+            List.of(1).forEach(day -> helper());
+            close(days - 1);
+        }
+
+        /** This overload is no task, and does not reach the lambda of the task. */
+        public void close() {}
+
+        private void helper() {
+            settle();
+        }
+    }
+
+    static class DelegatingOverload extends Desk {
+        @HaTask(name = "mail-all", delivery = Delivery.DURABLE)
+        public void mail() {
+            mail("everybody");
+        }
+    }
+
+    static class TaskForAnyNode extends Desk {
+        public void twice() {
+            anywhere();
+        }
+    }
+
+    static class Replaced extends Direct {
+        @Override
+        public void order() {}
+    }
+
+    static class LoadsItsCache extends Desk implements InitializingBean {
+        @Override
+        public void afterPropertiesSet() {
+            reload();
+        }
+    }
+
+    @MasterOnly
+    static class OnTheMaster extends Desk {
+        @Scheduled(fixedDelay = 1000)
+        public void poll() {
+            settle();
+        }
+    }
+
+    @HaTask(role = Role.MASTER)
+    static class WholeClass {
+        public void close() {
+            helper();
+        }
+
+        void helper() {
+            settle();
+        }
+
+        public void settle() {}
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            classes = {
+                TaskWithHelper.class,
+                DelegatingOverload.class,
+                TaskForAnyNode.class,
+                Replaced.class,
+                LoadsItsCache.class,
+                OnTheMaster.class,
+                WholeClass.class
+            })
+    void anotherCallOnlyCausesAWarning(Class<?> type, CapturedOutput output) {
+        check(type);
+
+        assertThat(output).contains("on 'this', which bypasses @HaTask");
+    }
+
+    private static void check(Class<?> type) {
+        // As in the topology primary-backup, where the master executes each task.
+        Tasks.factory(role -> role == Role.ANY ? Role.MASTER : role)
+                .checkCallsOnThis("desk", type, type.getAnnotation(MasterOnly.class));
+    }
+}
