@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.codec.exceptions.TextOnlyExceptionShape.TEXT_ONLY;
 
-import org.hatask.internal.execute.LostChildrenException;
 import jakarta.validation.ConstraintViolationException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -27,6 +26,7 @@ import org.hatask.SnoozeException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.definition.RetrySettings;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.LostChildrenException;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.health.DatabaseOutages;
 import org.junit.jupiter.api.Test;

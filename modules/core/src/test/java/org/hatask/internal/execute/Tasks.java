@@ -1,13 +1,13 @@
 package org.hatask.internal.execute;
 
-import org.hatask.Role;
-import java.util.function.UnaryOperator;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.hatask.Balance;
 import org.hatask.HaTask;
+import org.hatask.Role;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.definition.TaskDefaults;
@@ -50,7 +50,7 @@ public final class Tasks {
 
     private static TaskDefinition of(
             String beanName, Class<?> beanClass, String methodName, StringValueResolver expressions) {
-        Map<Method, TaskDefinition> tasks = factory(role -> role)                .definitions(beanName, beanClass, expressions);
+        Map<Method, TaskDefinition> tasks = factory(role -> role).definitions(beanName, beanClass, expressions);
         return tasks.entrySet().stream()
                 .filter(entry -> entry.getKey().getName().equals(methodName))
                 .findFirst()

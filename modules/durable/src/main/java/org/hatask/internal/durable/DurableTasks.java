@@ -76,7 +76,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
         if (Transaction.isWriting(context)) {
             throw new HaTaskRejectedException(
-                    "Task " + task + " was not submitted: its caller would wait for the result in a reactive transaction,"
+                    "Task " + task
+                            + " was not submitted: its caller would wait for the result in a reactive transaction,"
                             + " but the task may start only after the commit. Call the task after the transaction.",
                     task.name(),
                     null);

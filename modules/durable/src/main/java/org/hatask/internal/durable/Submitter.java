@@ -269,7 +269,8 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
                                         + " cannot have an idempotency key. The batch already releases its children only once. Remove the key,"
                                         + " or let a child submit this task.");
                     }
-                    TaskRecord child = toRecord(submission, access.nextId(), now, AttemptJournal.currentTaskSkipsDefault());
+                    TaskRecord child =
+                            toRecord(submission, access.nextId(), now, AttemptJournal.currentTaskSkipsDefault());
                     store.requireStorable(child);
                     return child;
                 })

@@ -218,7 +218,11 @@ public record TaskRecord(
 
     /** Returns whether the task waits for a later due time or for another node, so that an operator can end the wait. */
     public boolean allowsRunNow(Instant now) {
-        return isWaiting() && (dueAt.isAfter(now) || avoidance.lastsAt(now)) && !isUnreadable() && !isOutdated(now) && !isPlaceholder();
+        return isWaiting()
+                && (dueAt.isAfter(now) || avoidance.lastsAt(now))
+                && !isUnreadable()
+                && !isOutdated(now)
+                && !isPlaceholder();
     }
 
     /** Returns whether the task waits, has reached its due time and has not expired. */

@@ -332,7 +332,8 @@ public final class Transitions {
      * It has no keys, because a concurrent duplicate would otherwise merge into it, and vanish with its rollback.
      */
     public static TaskRecord placeholder(TaskRecord task, Instant deadline) {
-        String message = "Node " + task.submittedBy() + " has not confirmed the commit of the transaction that submitted"
+        String message = "Node " + task.submittedBy()
+                + " has not confirmed the commit of the transaction that submitted"
                 + " this task. If the transaction has committed, retry the task. Otherwise cancel it."
                 + (task.flow().key() == null ? "" : " A retry ignores the order and the limit of the task's key.")
                 + (task.idempotencyKey() == null

@@ -1,8 +1,8 @@
 package org.hatask.integration.durable.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.integration.durable.batch.BatchJobs.BROKEN;
 import static org.hatask.integration.durable.batch.BatchJobs.CLOSED;
@@ -232,7 +232,8 @@ class BatchesTest {
                 .mapToObj(i -> tasks.batch("close", () -> submitParts(tasks, i)))
                 .toList();
 
-        ids.forEach(id -> assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(1));
+        ids.forEach(
+                id -> assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(1));
     }
 
     @Test

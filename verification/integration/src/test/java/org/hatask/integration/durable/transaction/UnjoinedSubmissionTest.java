@@ -297,7 +297,8 @@ class UnjoinedSubmissionTest {
             }
 
             @Override
-            protected Mono<Void> doCommit(TransactionSynchronizationManager manager, GenericReactiveTransaction status) {
+            protected Mono<Void> doCommit(
+                    TransactionSynchronizationManager manager, GenericReactiveTransaction status) {
                 return Mono.<Void>fromRunnable(atCommit)
                         .subscribeOn(Schedulers.boundedElastic())
                         .publishOn(Schedulers.parallel());
