@@ -134,7 +134,9 @@ class CallsOnThisTest {
         @HaTask(role = Role.MASTER)
         public void close(int days) {
             List.of(1).forEach(day -> helper());
-            close(days - 1);
+            if (days > 0) {
+                close(days - 1);
+            }
         }
 
         /** This overload is no task, and does not reach the lambda of the task. */

@@ -13,7 +13,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import org.hatask.Delivery;
 import org.hatask.DurableTask;
 import org.hatask.FailedTask;
@@ -199,10 +199,10 @@ class UnjoinedSubmissionTest {
 
     @Test
     void aDuplicateDuringACommitSurvivesItsRollback() {
-        Function<HaTasks, DurableTask> submit =
+        Consumer<HaTasks> submit =
                 on -> on.prepare("confirm", order).idempotencyKey(order.id()).submit();
-        assertThatThrownBy(() -> onOtherDataSource(() -> submit.apply(caller.bean(HaTasks.class)), () -> {
-                    submit.apply(tasks);
+        assertThatThrownBy(() -> onOtherDataSource(() -> submit.accept(caller.bean(HaTasks.class)), () -> {
+                    submit.accept(tasks);
                     throw new IllegalStateException("constraint");
                 }))
                 .hasMessage("constraint");
