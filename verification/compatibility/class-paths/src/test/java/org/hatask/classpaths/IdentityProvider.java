@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 final class IdentityProvider implements AutoCloseable {
 
     private final RSAKey key = new RSAKeyGenerator(2048).keyID("test").generate();
-    private final HttpServer http = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    private final HttpServer http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     private final String url = "http://127.0.0.1:" + http.getAddress().getPort();
     private final InMemoryDirectoryServer directory;
 
