@@ -17,8 +17,8 @@ import java.lang.annotation.Target;
  * </pre>
  *
  * <p>The method must be public, and neither static nor final. It gets copies of its arguments, and does not join the
- * caller's transaction. <b>A call on {@code this} ignores the annotation.</b> On a type, the annotation applies to the
- * public methods.
+ * caller's transaction. <b>A call on {@code this} ignores the annotation,</b> and can fail the startup. On a type, the
+ * annotation applies to the public methods.
  *
  * <p>By default, a call is <em>direct</em>: the caller gets the result or the exception. A
  * {@linkplain #delivery() durable} task is stored first. With {@code @Scheduled}, a job runs once in the cluster, not
