@@ -23,6 +23,7 @@ import org.hatask.internal.durable.submit.CallChecker;
 import org.hatask.internal.durable.submit.ResultDecoder;
 import org.hatask.internal.durable.submit.Submission;
 import org.hatask.internal.durable.submit.SubmitOptions;
+import org.hatask.internal.durable.transaction.BaomidouTransaction;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.intercept.DurableCalls;
 import org.hatask.internal.node.Engine;
@@ -144,6 +145,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     + " with one parameter of type BatchResult or none. Durable tasks are " + calls.durableNames()
                     + ".");
         }
+        BaomidouTransaction.refuseSubmission(then);
         return mode.runtime().batches.parents().submit(then, submissions);
     }
 

@@ -23,6 +23,7 @@ import org.hatask.internal.durable.submit.KeyOwnerCheck;
 import org.hatask.internal.durable.submit.OnFailure;
 import org.hatask.internal.durable.submit.Submission;
 import org.hatask.internal.durable.submit.SubmitOptions;
+import org.hatask.internal.durable.transaction.BaomidouTransaction;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.durable.worker.AttemptJournal;
@@ -112,6 +113,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             Runnable stored,
             Consumer<RuntimeException> notStored) {
 
+        BaomidouTransaction.refuseSubmission(submissions.get(0).call().task().name());
         List<String> ids = Stream.generate(newIds).limit(submissions.size()).toList();
         try {
             TaskStore store = access.store();
