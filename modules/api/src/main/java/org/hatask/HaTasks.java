@@ -74,7 +74,8 @@ public interface HaTasks {
      *     key, only the first is stored
      * @return the stored task for each submission, in the same order
      * @throws HaTaskRejectedException if an {@linkplain TaskSubmission#idempotencyKey idempotency key} belongs to another user, also within
-     *     the collection; or if another thread has prepared a task, with a user or a value that differs from that of the current thread
+     *     the collection; or if the user or a value of a task differs from that of the current thread, and the task was prepared by another
+     *     thread, or was already submitted under another user or value
      * @throws TaskStoreException see {@link TaskSubmission#submit}
      */
     List<DurableTask> submitAll(Collection<TaskSubmission> submissions);

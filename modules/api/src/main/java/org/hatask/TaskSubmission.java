@@ -15,7 +15,8 @@ public interface TaskSubmission {
      * the existing task, even if its arguments or options differ.
      *
      * <p>All users and tenants have the same keys, so include the tenant or the user. If the existing task belongs to another user, and
-     * returns a value or has other arguments, the submission is refused. This check compares only the names of logged-in users.
+     * returns a value or has other arguments or registered values, the submission is refused. This check applies only to two logged-in
+     * users with different names.
      *
      * <p>The key is in use for as long as the task is stored, even if the task has failed or was cancelled. A finished task is kept
      * for its {@linkplain HaTask#retention retention}. To repeat the work, use another key or let an operator retry the task.

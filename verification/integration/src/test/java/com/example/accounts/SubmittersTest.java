@@ -44,8 +44,10 @@ import org.springframework.security.authentication.AnonymousAuthenticationToken;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.authority.AuthorityUtils;
+import org.springframework.security.core.context.ReactiveSecurityContextHolder;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Mono;
 
 /** Tests whose user and tenant a task gets if several callers take part in its submission. The rows are encrypted. */
 @HaClusterTest(
@@ -79,6 +81,11 @@ class SubmittersTest {
         @HaTask(name = "statement", delivery = Delivery.DURABLE)
         public CompletableFuture<String> statement() {
             return CompletableFuture.completedFuture(caller());
+        }
+
+        @HaTask
+        public Mono<String> balance() {
+            return Mono.just(caller());
         }
 
         @HaTask(name = "pay", delivery = Delivery.DURABLE)
@@ -121,11 +128,13 @@ class SubmittersTest {
     }
 
     private final HaTasks tasks;
+    private final Desk desk;
     private final DataSource dataSource;
     private final String key = UUID.randomUUID().toString();
 
     SubmittersTest(HaTestCluster cluster) {
         tasks = cluster.node("n1").bean(HaTasks.class);
+        desk = cluster.node("n1").bean(Desk.class);
         dataSource = cluster.node("n1").bean(DataSource.class);
     }
 
@@ -254,6 +263,36 @@ class SubmittersTest {
     }
 
     @Test
+    void aListThatIsSubmittedAgainForAnotherTenantIsRefused() {
+        List<TaskSubmission> prepared = List.of(statement("admin", "office"));
+        become("admin", "ash");
+        tasks.submitAll(prepared);
+
+        MDC.put("request", "repeated");
+        assertThat(tasks.submitAll(prepared)).map(this::resultOf).containsExactly("admin@office");
+        become("admin", "birch");
+        assertRefused(() -> tasks.submitAll(prepared), "'submitters.tenant'");
+    }
+
+    @Test
+    void aMonoHasTheTenantOfItsCallUnlessItsSubscriberHasAContext() {
+        become("alice", "ash");
+        Mono<String> balance = desk.balance();
+
+        become(null, null);
+        assertThat(balance.block()).isEqualTo("alice@ash");
+        assertThat(TENANT.get()).isNull();
+
+        Authentication bob = UsernamePasswordAuthenticationToken.authenticated("bob", null, List.of());
+        assertThat(balance.contextWrite(ReactiveSecurityContextHolder.withAuthentication(bob))
+                        .block())
+                .isEqualTo("bob@null");
+
+        become(null, "birch");
+        assertThat(balance.block()).isEqualTo("alice@birch");
+    }
+
+    @Test
     void theDefaultTenantOfAPoolThreadDoesNotReplaceThatOfTheSubmitter() {
         List<TaskSubmission> prepared = onAnotherThread(() -> List.of(statement(null, "public")));
 
@@ -344,6 +383,23 @@ class SubmittersTest {
                 .containsOnly(first.id());
         assertRefused(pay("bob", fee)::submit, "other arguments");
         assertRefused(pay("bob", rent, new Payment(2, 8))::submit, "other arguments");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aTaskWithoutAResultIsNotSharedByTheUsersOfTwoTenants(Write write) {
+        String first = payNothing("alice", "ash").submit().id();
+
+        run(write, () -> {
+            assertRefused(payNothing("bob", "birch")::submit, "'submitters.tenant'");
+            MDC.put("request", "2");
+            assertThat(payNothing("bob", "ash").submit().id()).isEqualTo(first);
+        });
+    }
+
+    private TaskSubmission payNothing(String user, String tenant) {
+        become(user, tenant);
+        return tasks.prepare("pay", Set.of()).idempotencyKey(key);
     }
 
     @ParameterizedTest

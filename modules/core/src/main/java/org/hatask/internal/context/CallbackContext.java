@@ -3,7 +3,7 @@ package org.hatask.internal.context;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The context of the code that has attached one callback to a future. Is used once, on any thread. */
+/** The context of the code that has attached one callback to a future, or has created a {@code Mono}. Is used on any thread. */
 @FunctionalInterface
 public interface CallbackContext {
 

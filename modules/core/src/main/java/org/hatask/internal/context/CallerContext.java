@@ -74,6 +74,11 @@ public interface CallerContext {
         return Optional.empty();
     }
 
+    /** Works like {@link #findConflict}, but ignores the users. */
+    default Optional<String> findValueConflict(String first, String second) {
+        return findConflict(first, second);
+    }
+
     /**
      * Deserializes the captured values that the task must not run without, and sets none of them. Throws nothing.
      *
@@ -113,7 +118,10 @@ public interface CallerContext {
     /** Removes all values from the current thread, after every attempt and callback. */
     void clear();
 
-    /** Returns a Mono that makes the call for each subscriber. During the call, {@link #capture} sees the subscriber's user. */
+    /**
+     * Returns a Mono that makes the call for each subscriber. During the call, {@link #capture} sees the subscriber's user and values. A
+     * subscriber that has none gets those of the current thread.
+     */
     default Mono<?> deferCall(Function<ContextView, Mono<?>> call) {
         return Mono.deferContextual(call);
     }

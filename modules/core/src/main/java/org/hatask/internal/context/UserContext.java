@@ -97,7 +97,12 @@ public final class UserContext implements CallerContext {
         Optional<String> second = loggedInUser(submitter).map(UserSummary::name);
         return first.isPresent() && second.isPresent() && !first.equals(second)
                 ? Optional.of("the user")
-                : others.findConflict(valuesOf(prepared), valuesOf(submitter));
+                : findValueConflict(prepared, submitter);
+    }
+
+    @Override
+    public Optional<String> findValueConflict(String first, String second) {
+        return others.findConflict(valuesOf(first), valuesOf(second));
     }
 
     @Override
@@ -223,22 +228,26 @@ public final class UserContext implements CallerContext {
     @Override
     public Mono<?> deferCall(Function<ContextView, Mono<?>> call) {
         if (!enabled) {
-            return Mono.deferContextual(call);
+            return others.deferCall(call);
         }
         // A servlet application has the user on the thread that calls the method, and may subscribe on another thread.
-        Optional<Authentication> callingUser = Optional.ofNullable(currentUser());
+        Mono<?> asCaller = others.deferCall(callAs(currentUser(), call));
         return ReactiveSecurityContextHolder.getContext()
                 .mapNotNull(SecurityContext::getAuthentication)
-                .map(Optional::of)
-                .defaultIfEmpty(callingUser)
-                .flatMap(user -> Mono.deferContextual(context -> {
-                    subscriber.set(user);
-                    try {
-                        return call.apply(context);
-                    } finally {
-                        subscriber.remove();
-                    }
-                }));
+                .<Mono<?>>map(user -> Mono.deferContextual(callAs(user, call)))
+                .defaultIfEmpty(asCaller)
+                .flatMap(chosen -> chosen);
+    }
+
+    private Function<ContextView, Mono<?>> callAs(@Nullable Authentication user, Function<ContextView, Mono<?>> call) {
+        return context -> {
+            subscriber.set(Optional.ofNullable(user));
+            try {
+                return call.apply(context);
+            } finally {
+                subscriber.remove();
+            }
+        };
     }
 
     /** Passes on the user itself and not a copy, because the callback is the caller's own code. */

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
@@ -20,6 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /**
  * Moves the paging of PageHelper, a plugin for MyBatis, from a caller to its task. PageHelper keeps a {@code Page} in a
@@ -157,6 +160,11 @@ public final class PageHelperSupport implements CallerCheck {
             @Override
             public @Nullable CallbackContext captureForCallback(boolean hasUser) {
                 return others.captureForCallback(hasUser);
+            }
+
+            @Override
+            public Mono<?> deferCall(Function<ContextView, Mono<?>> call) {
+                return others.deferCall(call);
             }
 
             @Override

@@ -28,7 +28,9 @@ final class CallbackValues implements CallbackContext {
             @Nullable Object value) {}
 
     private final List<Entry> entries = new ArrayList<>();
-    private @Nullable RuntimeException failure;
+    
+    /** Only the attaching thread writes this field. */
+    private @Nullable RuntimeException readFailure;
 
     /** @param required whether a failure of the accessor is reported to the callback */
     @SuppressWarnings("unchecked")
@@ -37,7 +39,9 @@ final class CallbackValues implements CallbackContext {
         try {
             value = reader.get();
         } catch (RuntimeException | Error e) {
-            recordFailure(accessor, required, e);
+            if (required && readFailure == null) {
+                readFailure = failureOf(accessor, e);
+            }
         }
         entries.add(new Entry((ThreadLocalAccessor<Object>) accessor, required, value));
     }
@@ -45,11 +49,13 @@ final class CallbackValues implements CallbackContext {
     @Override
     public void run(Consumer<@Nullable RuntimeException> callback) {
         Deque<Entry> previousValues = new ArrayDeque<>();
+        RuntimeException failure = readFailure;
         for (Entry entry : entries) {
             Object previous = valueOrNull(entry.accessor());
             previousValues.push(new Entry(entry.accessor(), entry.required(), previous));
             if (previous != null || entry.value() != null) {
-                set(entry);
+                RuntimeException notSet = set(entry);
+                failure = failure == null ? notSet : failure;
             }
         }
         try {
@@ -72,28 +78,28 @@ final class CallbackValues implements CallbackContext {
         }
     }
 
-    private void set(Entry entry) {
+    /** Returns the failure to report to the callback, if there is one. */
+    private static @Nullable RuntimeException set(Entry entry) {
         try {
             if (entry.value() == null) {
                 entry.accessor().setValue();
             } else {
                 entry.accessor().setValue(entry.value());
             }
+            return null;
         } catch (RuntimeException | Error e) {
-            recordFailure(entry.accessor(), entry.required(), e);
             // Even a callback that handles the failure must not see the value of another caller.
             restore(new Entry(entry.accessor(), entry.required(), null));
+            return entry.required() ? failureOf(entry.accessor(), e) : null;
         }
     }
 
-    private void recordFailure(ThreadLocalAccessor<?> accessor, boolean required, Throwable cause) {
-        if (required && failure == null) {
-            failure = new HaException(
-                    "A callback on the future of a task does not get the result, because the context value '"
-                            + accessor.key() + "' of the code that attached it cannot be passed on. The task itself may"
-                            + " have succeeded. Check why the ThreadLocalAccessor threw.",
-                    cause);
-        }
+    private static RuntimeException failureOf(ThreadLocalAccessor<?> accessor, Throwable cause) {
+        return new HaException(
+                "A callback or a subscriber does not get the result of a task, because the context value '"
+                        + accessor.key() + "' cannot be passed on. The task itself may have succeeded. Check why the"
+                        + " ThreadLocalAccessor threw.",
+                cause);
     }
 
     private static void restore(Entry previous) {

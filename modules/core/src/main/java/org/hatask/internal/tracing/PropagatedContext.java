@@ -19,6 +19,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.hatask.HaException;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
@@ -31,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /**
  * Propagates the thread-locals for which the application has registered an accessor with Micrometer's context
@@ -395,6 +399,20 @@ public final class PropagatedContext implements CallerContext {
             }
         }
         return values;
+    }
+
+    /** Operators such as {@code subscribeOn} and {@code retryWhen} subscribe on a thread without the caller's values. */
+    @Override
+    public Mono<?> deferCall(Function<ContextView, Mono<?>> call) {
+        CallbackContext caller = captureForCallback(false);
+        return Mono.deferContextual(context -> {
+            if (caller == null || hasValueOtherThanMdc()) {
+                return call.apply(context);
+            }
+            AtomicReference<Mono<?>> result = new AtomicReference<>();
+            caller.run(failure -> result.set(failure == null ? call.apply(context) : Mono.error(failure)));
+            return Objects.requireNonNull(result.get());
+        });
     }
 
     private boolean hasValueOtherThanMdc() {

@@ -15,7 +15,7 @@ import org.hatask.internal.durable.submit.SubmitOptions;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** Collects the application's options for one call, and keeps the context in which the call was prepared. A submission does not change the instance. Not thread-safe. */
+/** Collects the application's options for one call, and keeps the context in which the call was prepared. A submission does not change the options. Not thread-safe. */
 final class PreparedSubmission implements TaskSubmission {
 
     private static final int MAX_IDEMPOTENCY_KEY_LENGTH = 200;
@@ -31,6 +31,9 @@ final class PreparedSubmission implements TaskSubmission {
     private @Nullable Instant startTime;
     private @Nullable Duration timeToLive;
     private int priority;
+
+    /** The user and the values of the first thread that has passed this call to {@link HaTasks#submitAll}. */
+    private @Nullable String firstSubmitter;
 
     PreparedSubmission(Submitter submitter, CheckedCall call) {
         this.submitter = submitter;
@@ -104,7 +107,8 @@ final class PreparedSubmission implements TaskSubmission {
 
     @Override
     public DurableTask submit() {
-        return submitter.submitOrStage(List.of(toSubmission(true))).get(0).view();
+        Submission submission = submitter.fromCurrentThread(call, options(), context, any -> true);
+        return submitter.submitOrStage(List.of(submission)).get(0).view();
     }
 
     @Override
@@ -112,21 +116,26 @@ final class PreparedSubmission implements TaskSubmission {
         SubmitOptions options = options();
         return submitter
                 .contexts()
-                .deferCall(subscriber ->
-                        submitter.submitReactive(submitter.fromCurrentThread(call, options, context, true), subscriber))
+                .deferCall(subscriber -> submitter.submitReactive(
+                        submitter.fromCurrentThread(call, options, context, any -> true), subscriber))
                 .then();
     }
 
     /**
      * Returns the submission for {@link HaTasks#submitAll}. After a loop over tenants, the thread still has one of them, so a conflict is
      * expected. But another thread may have prepared the call with a default or an inherited value that the application never meant.
+     * And a call that is submitted again for another tenant would run twice for the prepared one.
      */
     Submission toSubmissionOfMany() {
-        return toSubmission(!preparedOn.equals(Thread.currentThread()));
+        return submitter.fromCurrentThread(
+                call, options(), context, own -> !preparedOn.equals(Thread.currentThread()) || hadOtherSubmitter(own));
     }
 
-    private Submission toSubmission(boolean refusesConflict) {
-        return submitter.fromCurrentThread(call, options(), context, refusesConflict);
+    private boolean hadOtherSubmitter(String own) {
+        if (firstSubmitter == null) {
+            firstSubmitter = own;
+        }
+        return submitter.contexts().findConflict(firstSubmitter, own).isPresent();
     }
 
     private SubmitOptions options() {

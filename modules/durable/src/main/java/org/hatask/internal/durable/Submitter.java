@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -46,28 +47,29 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
 
     /** Adds the context of the current thread to a call. */
     Submission fromCurrentThread(CheckedCall call, SubmitOptions options) {
-        return fromCurrentThread(call, options, "", false);
+        return fromCurrentThread(call, options, "", submitter -> false);
     }
 
     /**
      * Completes the context of a prepared call with the missing values and the trace of the current thread.
      *
      * @param prepared the result of {@link #captureValues}
-     * @param refusesConflict false to prefer the prepared user and values to different ones of this thread
+     * @param refusesConflict gets the user and the values of this thread, and returns false to prefer the prepared ones if they differ
      */
-    Submission fromCurrentThread(CheckedCall call, SubmitOptions options, String prepared, boolean refusesConflict) {
+    Submission fromCurrentThread(
+            CheckedCall call, SubmitOptions options, String prepared, Predicate<String> refusesConflict) {
         String context = logIfSwallowed(call, () -> completeContext(call.task().name(), prepared, refusesConflict));
         return new Submission(
                 call, options, StoredContext.stamp(context, engine.codec().version()));
     }
 
-    private String completeContext(String task, String prepared, boolean refusesConflict) {
+    private String completeContext(String task, String prepared, Predicate<String> refusesConflict) {
         String text = engine.executor().captureForStore(task);
         if (prepared.isEmpty()) {
             return text;
         }
         String own = StoredContext.parse(text).values();
-        if (refusesConflict) {
+        if (refusesConflict.test(own)) {
             contexts().findConflict(prepared, own).ifPresent(subject -> {
                 throw new HaTaskRejectedException(
                         "Task '" + task + "' is not submitted, because " + subject

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses a duplicate that would give one user the result of another, or would drop the user's work for that of another. Duplicates of one
- * user are never compared, because a redelivery may have other arguments, such as its time of arrival.
+ * user are never compared, because a redelivery may have other arguments, such as its time of arrival, and other registered values,
+ * such as the id of its request.
  *
  * @param submissions the submissions of one request that have an idempotency key, by the id of their record
  */
@@ -66,15 +67,17 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
             return Optional.empty();
         }
         TaskDefinition task = submission.call().task();
-        boolean returnsValue = returnsValue(task);
-        if (!returnsValue && areEqual(task, duplicate.arguments(), ownerArguments.get(), ownerContext)) {
-            return Optional.empty();
-        }
+        Optional<String> reason = returnsValue(task)
+                ? Optional.of("this user would get the other's result")
+                : contexts.findValueConflict(valuesOf(duplicate.context()), valuesOf(ownerContext))
+                        .map(value -> value + " differs")
+                        .or(() -> areEqual(task, duplicate.arguments(), ownerArguments.get(), ownerContext)
+                                ? Optional.empty()
+                                : Optional.of("with other arguments"));
         // The message may reach the later user, so it tells nothing about the earlier one.
-        return Optional.of("Task '" + task
-                + "' is not submitted, because another user has submitted it with the same idempotency key"
-                + (returnsValue ? ", and this user would get the other's result." : " and other arguments.")
-                + " Put the user into the key. If all users may share one task, use sharedIdempotencyKey(…).");
+        return reason.map(text -> "Task '" + task
+                + "' is not submitted, because another user has submitted it with the same idempotency key, and " + text
+                + ". Put the user into the key. If all users may share one task, use sharedIdempotencyKey(…).");
     }
 
     private boolean usersDiffer(String context, String ownerContext) {
@@ -84,7 +87,11 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
     }
 
     private Optional<String> userOf(String context) {
-        return contexts.namedUser(StoredContext.parse(context).values());
+        return contexts.namedUser(valuesOf(context));
+    }
+
+    private static String valuesOf(String context) {
+        return StoredContext.parse(context).values();
     }
 
     private static boolean returnsValue(TaskDefinition task) {
