@@ -1,6 +1,5 @@
 package org.hatask.internal.definition;
 
-import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
@@ -49,8 +48,7 @@ final class CallsOnThis {
     /** The methods and constructors of the class and its supertypes, with their calls on {@code this}. Subclasses come first. */
     private final Map<Executable, List<MethodCalls.Call>> calls = new LinkedHashMap<>();
 
-    private CallsOnThis(Class<?> beanClass, Collection<TaskMethod> tasks, @Nullable MasterOnly masterOnly)
-            throws IOException {
+    private CallsOnThis(Class<?> beanClass, Collection<TaskMethod> tasks, @Nullable MasterOnly masterOnly) {
         this.beanClass = beanClass;
         this.masterOnly = masterOnly;
         for (TaskMethod task : tasks) {
@@ -81,7 +79,7 @@ final class CallsOnThis {
         CallsOnThis found;
         try {
             found = new CallsOnThis(beanClass, tasks, masterOnly);
-        } catch (IOException | RuntimeException | LinkageError e) {
+        } catch (RuntimeException | LinkageError e) {
             log.debug("Cannot read {}, so calls of its tasks on 'this' are not checked", beanClass, e);
             return;
         }
@@ -118,7 +116,8 @@ final class CallsOnThis {
                 TaskMethod task = call.isVirtual() ? tasksBySignature.get(call.signature()) : null;
                 if (task != null) {
                     refuseUnlessMeant(entry, call, task);
-                } else if (called != null && reached.add(called)) {
+                }
+                if (called != null && reached.add(called)) {
                     open.add(called);
                 }
             }

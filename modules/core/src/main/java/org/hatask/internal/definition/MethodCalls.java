@@ -2,10 +2,13 @@ package org.hatask.internal.definition;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.Function;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
 import org.springframework.asm.Handle;
@@ -21,7 +24,7 @@ import org.springframework.util.ClassUtils;
  *
  * <p>A call on {@code this} and a call on an injected proxy are the same instruction. To distinguish them, an instance follows the
  * operand stack of one method, and marks the slots that hold {@code this}. In a static method, the first parameter takes that place, because
- * Kotlin compiles lambdas and default arguments to such methods.
+ * Kotlin compiles lambdas and default arguments to such methods. In an inner class, the enclosing instance takes that place.
  */
 final class MethodCalls extends MethodVisitor implements Opcodes {
 
@@ -39,31 +42,58 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
         }
     }
 
+    private final Class<?> type;
     private final String caller;
     private final Set<Call> calls;
+
+    /** The inner classes that have been read for the calling method. */
+    private final Set<String> readClasses;
+
+    private final boolean isInInnerClass;
     private final BitSet slotsWithThis = new BitSet();
     private int depth;
 
-    private MethodCalls(String caller, Set<Call> calls) {
+    private MethodCalls(Class<?> type, String caller, Set<Call> calls, Set<String> readClasses, boolean isInInnerClass) {
         super(SpringAsmInfo.ASM_VERSION);
+        this.type = type;
         this.caller = caller;
         this.calls = calls;
+        this.readClasses = readClasses;
+        this.isInInnerClass = isInInnerClass;
     }
 
-    /** Returns the calls and method references in the methods and lambdas of the class. */
-    static Set<Call> in(Class<?> type) throws IOException {
+    /**
+     * Returns the calls and method references in the methods and lambdas of the class. The calls of an inner class on its enclosing instance
+     * count as those of the method that creates the inner object.
+     *
+     * @throws UncheckedIOException if a class file cannot be read
+     */
+    static Set<Call> in(Class<?> type) {
         Set<Call> calls = new LinkedHashSet<>();
+        read(type, Type.getInternalName(type), method -> new MethodCalls(type, method, calls, new HashSet<>(), false));
+        return calls;
+    }
+
+    private static void read(Class<?> type, String className, Function<String, MethodVisitor> visitorOfSignature) {
         ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
             @Override
             public MethodVisitor visitMethod(
                     int access, String name, String descriptor, String generics, String[] exceptions) {
-                return new MethodCalls(name + descriptor, calls);
+                return visitorOfSignature.apply(name + descriptor);
             }
         };
-        try (InputStream file = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
+        try (InputStream file = type.getResourceAsStream("/" + className + ClassUtils.CLASS_FILE_SUFFIX)) {
             new ClassReader(file).accept(methods, ClassReader.SKIP_DEBUG);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        return calls;
+    }
+
+    private void add(String owner, String signature, boolean onThis, boolean isVirtual) {
+        // The continuation of a suspend function is an inner class that calls the function again.
+        if (!isInInnerClass || (onThis && !signature.equals(caller))) {
+            calls.add(new Call(caller, owner, signature, onThis, isVirtual));
+        }
     }
 
     private void push(int slots) {
@@ -91,8 +121,10 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
     @Override
     public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
         boolean onThis = invoke(descriptor, opcode == INVOKESTATIC ? 0 : 1);
-        calls.add(new Call(
-                caller, owner, name + descriptor, onThis, opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE));
+        add(owner, name + descriptor, onThis, opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE);
+        if (name.equals("<init>") && owner.startsWith(Type.getInternalName(type) + "$") && readClasses.add(owner)) {
+            read(type, owner, method -> new MethodCalls(type, caller, calls, readClasses, true));
+        }
     }
 
     @Override
@@ -100,13 +132,13 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
         boolean onThis = invoke(descriptor, 0);
         if (arguments.length > 1 && arguments[1] instanceof Handle method) {
             boolean isVirtual = method.getTag() == H_INVOKEVIRTUAL || method.getTag() == H_INVOKEINTERFACE;
-            calls.add(new Call(caller, method.getOwner(), method.getName() + method.getDesc(), onThis, isVirtual));
+            add(method.getOwner(), method.getName() + method.getDesc(), onThis, isVirtual);
         }
     }
 
     /** Restores the depth at the target of a jump or a switch. */
     @Override
-    public void visitFrame(int type, int localCount, Object[] locals, int stackCount, Object[] stack) {
+    public void visitFrame(int kind, int localCount, Object[] locals, int stackCount, Object[] stack) {
         int slots = Arrays.stream(stack, 0, stackCount)
                 .mapToInt(value -> LONG.equals(value) || DOUBLE.equals(value) ? 2 : 1)
                 .sum();
@@ -115,7 +147,7 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitVarInsn(int opcode, int variable) {
-        slotsWithThis.set(depth, opcode == ALOAD && variable == 0);
+        slotsWithThis.set(depth, opcode == ALOAD && variable == 0 && !isInInnerClass);
         visitInsn(opcode);
     }
 
@@ -124,6 +156,12 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
         int size = Type.getType(descriptor).getSize();
         pop(opcode == GETFIELD || opcode == PUTFIELD ? 1 : 0);
         push(opcode == GETFIELD || opcode == GETSTATIC ? size : -size);
+        if (isInInnerClass
+                && opcode == GETFIELD
+                && name.startsWith("this$")
+                && descriptor.equals(Type.getDescriptor(type))) {
+            slotsWithThis.set(depth - 1);
+        }
     }
 
     @Override
@@ -142,7 +180,7 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
     }
 
     @Override
-    public void visitTypeInsn(int opcode, String type) {
+    public void visitTypeInsn(int opcode, String className) {
         visitInsn(opcode);
     }
 

@@ -1,7 +1,6 @@
 package org.hatask.internal.definition;
 
 import java.io.File;
-import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -63,7 +62,7 @@ public final class TaskWarnings {
                     warnOfMasterCalls(method);
                 }
             }
-        } catch (IOException | RuntimeException | LinkageError e) {
+        } catch (RuntimeException | LinkageError e) {
             log.debug("Cannot read {}, so its scheduled calls of tasks are not reported", beanClass, e);
         }
     }
@@ -75,7 +74,7 @@ public final class TaskWarnings {
                 && !taskMethods.contains(method);
     }
 
-    private void warnOfMasterCalls(Method schedule) throws IOException {
+    private void warnOfMasterCalls(Method schedule) {
         for (MethodCalls.Call call : MethodCalls.in(schedule.getDeclaringClass())) {
             TaskDefinition task = masterTasks.get(call.owner() + "." + call.signature());
             if (task != null && !call.onThis() && call.caller().equals(schedule.getName())) {

@@ -110,8 +110,54 @@ class CallsOnThisTest {
         }
     }
 
+    static class InAnonymousClass extends Desk {
+        public Runnable order() {
+            return new Runnable() {
+                @Override
+                public void run() {
+                    mail("a");
+                }
+            };
+        }
+    }
+
+    static class InInnerClass extends Desk {
+        public Runnable close() {
+            return new Closing().later();
+        }
+
+        class Closing {
+            Runnable later() {
+                return new Runnable() {
+                    @Override
+                    public void run() {
+                        List.of(1).forEach(day -> helper());
+                    }
+                };
+            }
+        }
+
+        private void helper() {
+            settle();
+        }
+    }
+
+    static class ThroughATask extends Desk {
+        public void order() {
+            confirm();
+        }
+
+        @HaTask
+        public void confirm() {
+            mail("a");
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({
+        "InAnonymousClass, InAnonymousClass.order() calls mail(), is durable",
+        "InInnerClass, InInnerClass.close() calls settle() on 'this' in helper(), has the role MASTER",
+        "ThroughATask, ThroughATask.order() calls mail() on 'this' in confirm(), is durable",
         "Direct, Direct.order() calls mail() on 'this', is durable",
         "ThroughHelpers, ThroughHelpers.close() calls settle() on 'this' in finish(), has the role MASTER",
         "InLambda, InLambda.all() calls price(), has the role WORKER",
@@ -193,9 +239,30 @@ class CallsOnThisTest {
         public void settle() {}
     }
 
+    static class SharedBody extends Desk {
+        @HaTask(role = Role.WORKER)
+        public void settleOnWorker() {
+            settle();
+        }
+    }
+
+    static class ProxyInAnonymousClass extends Desk {
+        public Runnable later(Desk proxy) {
+            return new Runnable() {
+                @Override
+                public void run() {
+                    anywhere();
+                    proxy.settle();
+                }
+            };
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(
             classes = {
+                SharedBody.class,
+                ProxyInAnonymousClass.class,
                 TaskWithHelper.class,
                 DelegatingOverload.class,
                 TaskForAnyNode.class,
