@@ -115,9 +115,7 @@ record IdleBeanCheck(ConfigurableListableBeanFactory beans, String name, Class<?
     }
 
     private boolean hasColdProfile() {
-        return new ApplicationFiles(beans, environment())
-                .findInInactiveProfile("ha.standby", IdleBeanCheck::isCold)
-                .isPresent();
+        return new ApplicationFiles(beans, environment()).isSetInAnyFile("ha.standby", IdleBeanCheck::isCold);
     }
 
     private static boolean isCold(String standby) {

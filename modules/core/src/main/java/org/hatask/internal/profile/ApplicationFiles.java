@@ -54,6 +54,8 @@ public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environmen
      */
     public record ProfileSetting(String property, String profile, String file) {}
 
+    private record Document(String file, List<String> profilesOfFile, List<String> ownProfiles) {}
+
     /** Returns false if the main class is in a build directory, as in an IDE. An image may hold unpacked classes, but has no build file. */
     public boolean isPackaged() {
         String root = rootOfMainClass();
@@ -74,29 +76,39 @@ public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environmen
      * @param accepts tests the value, in which a placeholder may remain unresolved
      */
     public Optional<ProfileSetting> findInInactiveProfile(String property, Predicate<String> accepts) {
-        for (String name : list(Binder.get(environment), "spring.config.name", "application")) {
-            for (Resource file : configurationFiles(name)) {
-                String fileName = String.valueOf(file.getFilename());
-                String suffix = StringUtils.stripFilenameExtension(fileName).substring(name.length());
-                for (PropertySource<?> document : documents(file)) {
-                    Binder values = new Binder(ConfigurationPropertySources.from(document));
-                    String value = values.bind(property, String.class).orElse(null);
-                    if (value == null
-                            || !accepts.test(
-                                    environment.resolvePlaceholders(value).strip())) {
-                        continue;
-                    }
-                    List<String> ofFile = suffix.isEmpty() ? List.of() : List.of(suffix.substring(1));
-                    for (List<String> profiles : List.of(ofFile, list(values, "spring.config.activate.on-profile"))) {
-                        if (!profiles.isEmpty()
-                                && !environment.acceptsProfiles(Profiles.of(profiles.toArray(String[]::new)))) {
-                            return Optional.of(new ProfileSetting(property, String.join(" | ", profiles), fileName));
-                        }
-                    }
+        for (Document document : documentsThatSet(property, accepts)) {
+            for (List<String> profiles : List.of(document.profilesOfFile(), document.ownProfiles())) {
+                if (!profiles.isEmpty() && !environment.acceptsProfiles(Profiles.of(profiles.toArray(String[]::new)))) {
+                    return Optional.of(new ProfileSetting(property, String.join(" | ", profiles), document.file()));
                 }
             }
         }
         return Optional.empty();
+    }
+
+    /** Returns whether a file sets the property, even if its profile is inactive or another source overrides the value. */
+    public boolean isSetInAnyFile(String property, Predicate<String> accepts) {
+        return !documentsThatSet(property, accepts).isEmpty();
+    }
+
+    private List<Document> documentsThatSet(String property, Predicate<String> accepts) {
+        List<Document> found = new ArrayList<>();
+        for (String name : list(Binder.get(environment), "spring.config.name", "application")) {
+            for (Resource file : configurationFiles(name)) {
+                String fileName = String.valueOf(file.getFilename());
+                String suffix = StringUtils.stripFilenameExtension(fileName).substring(name.length());
+                List<String> ofFile = suffix.isEmpty() ? List.of() : List.of(suffix.substring(1));
+                for (PropertySource<?> document : documents(file)) {
+                    Binder values = new Binder(ConfigurationPropertySources.from(document));
+                    String value = values.bind(property, String.class).orElse(null);
+                    if (value != null
+                            && accepts.test(environment.resolvePlaceholders(value).strip())) {
+                        found.add(new Document(fileName, ofFile, list(values, "spring.config.activate.on-profile")));
+                    }
+                }
+            }
+        }
+        return found;
     }
 
     private List<Resource> configurationFiles(String name) {

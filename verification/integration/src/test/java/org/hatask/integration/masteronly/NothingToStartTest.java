@@ -207,6 +207,17 @@ class NothingToStartTest {
                 .run(refused("'orders'", "Spring Cloud Stream"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"application.yml", "application-prod.yml"})
+    void anOverriddenColdStandbyAllowsPlainBeans(String file, @TempDir Path directory) throws IOException {
+        Files.writeString(directory.resolve(file), "ha: {topology: primary-backup, standby: cold}");
+
+        node.withPropertyValues("spring.config.additional-location=" + directory.toUri(), "ha.standby=warm")
+                .withInitializer(context -> context.getEnvironment().setActiveProfiles("prod"))
+                .withBean(Plain.class)
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
     @MasterOnly
     static class Manual implements SmartLifecycle {
 
