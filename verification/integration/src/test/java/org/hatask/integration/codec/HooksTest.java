@@ -302,8 +302,21 @@ class HooksTest {
         }
     }
 
+    /** Accepts only some classes from a stream, like fastjson's {@code JSONObject}. */
+    static class FiltersItsContent implements Serializable {
+        Object content = LocalDate.EPOCH;
+
+        private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
+            in.defaultReadObject();
+            if (!(content instanceof String)) {
+                throw new SecurityException();
+            }
+        }
+    }
+
     static List<Object> valuesWhoseFieldsSuffice() {
         return List.of(
+                new FiltersItsContent(),
                 new AssignsInitialValues(),
                 new UsesFieldsByName(),
                 new HasCache(),
@@ -397,6 +410,18 @@ class HooksTest {
         assertThatThrownBy(() -> values(Positive.class).read("[{\"number\":0}]".getBytes(UTF_8), null))
                 .hasMessageContaining("readObject")
                 .hasMessageNotContaining("secret");
+    }
+
+    static class FailsToRestore extends Text {
+        private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
+            in.defaultReadObject();
+            throw new IllegalStateException();
+        }
+    }
+
+    @Test
+    void aValueIsRefusedIfItsReadObjectFailsToRestoreATransientField() {
+        assertRefused(FailsToRestore.class, new FailsToRestore(), "readObject", "IllegalStateException");
     }
 
     static class Refused extends RuntimeException {

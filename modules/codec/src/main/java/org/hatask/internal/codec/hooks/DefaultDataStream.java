@@ -3,6 +3,7 @@ package org.hatask.internal.codec.hooks;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InvalidObjectException;
 import java.io.NotSerializableException;
 import java.io.ObjectInputStream;
 import java.io.ObjectInputValidation;
@@ -71,7 +72,11 @@ final class DefaultDataStream extends ObjectInputStream {
             try {
                 isComplete = new DefaultDataStream(copy, level, values, new NoBytes()).run(level.readObject());
             } catch (Throwable e) {
-                throw HookedShape.rejection("readObject", copy, e);
+                // Without transient fields the copy is already equal to the original, so only invalid data matters.
+                if (hooks.hasTransientField() || e instanceof InvalidObjectException || e instanceof Error) {
+                    throw HookedShape.rejection("readObject", copy, e);
+                }
+                isComplete = false;
             }
             if (!isComplete) {
                 restore(copy, List.copyOf(values.keySet()), values);
