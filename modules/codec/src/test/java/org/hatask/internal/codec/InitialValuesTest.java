@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -46,6 +47,17 @@ class InitialValuesTest {
 
     record Money(long cents, String currency) {
         static final Money FREE = new Money(0, "EUR");
+        static final Money[] USUAL = {FREE};
+
+        Money {
+            if (cents < 0 || currency.isBlank()) {
+                throw new IllegalArgumentException("Not an amount: " + cents);
+            }
+        }
+
+        static Money euros(int euros) {
+            return new Money(Math.multiplyExact(euros, 100L), "EUR");
+        }
     }
 
     static class Job {
@@ -74,6 +86,10 @@ class InitialValuesTest {
         long millis = TimeUnit.MINUTES.toMillis(2);
         Locale locale = Locale.GERMANY;
         Money price = Money.FREE;
+        Money deposit = Money.euros(5);
+        Duration shift = Duration.ofHours(7).plusMinutes(30);
+        List<String> languages = new ArrayList<>(Arrays.asList("de", "en"));
+        boolean[] sides = {true, false};
         Optional<String> note = Optional.empty();
         List<String> tags = new ArrayList<>();
         List<String> formats = List.of("pdf");
@@ -111,6 +127,16 @@ class InitialValuesTest {
         Instant at = Instant.now();
     }
 
+    static class Checked {
+        final long at = System.nanoTime();
+
+        Checked(int number) {
+            if (number < 0) {
+                throw new IllegalArgumentException();
+            }
+        }
+    }
+
     static class Changing {
         long millis = System.currentTimeMillis();
         long seconds = System.currentTimeMillis() / 1000;
@@ -132,12 +158,17 @@ class InitialValuesTest {
         int caught = 1;
         int copies = 1;
         int derived = copies;
+        long[] times = {1, System.nanoTime()};
+        int[] chosenPart = {1};
+        Money[] usual = Money.USUAL;
+        Checked checked = new Checked(1);
 
         Changing() {
             history.add(Instant.now());
             touch();
             if (ThreadLocalRandom.current().nextBoolean()) {
                 conditional = 2;
+                chosenPart[0] = 2;
             }
             while (ThreadLocalRandom.current().nextBoolean()) {
                 looped = 2;

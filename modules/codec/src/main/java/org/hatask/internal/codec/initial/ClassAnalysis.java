@@ -105,6 +105,14 @@ final class ClassAnalysis implements Opcodes {
         operands.forEach(Operand::escape);
     }
 
+    boolean isPure() {
+        return isPure;
+    }
+
+    void resetPurity(boolean wasPure) {
+        isPure = wasPure;
+    }
+
     Operand classConstant(Type name) {
         try {
             return Operand.of(load(name));

@@ -1,5 +1,6 @@
 package org.hatask.internal.codec.initial;
 
+import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Modifier;
@@ -14,14 +15,16 @@ final class JdkConstants {
 
     private static final Pattern VALUE_CLASSES = Pattern.compile(
             "java\\.(?:math\\..*|time\\.\\w+|net\\.URI"
-                    + "|lang\\.(?:Object|Record|Number|Boolean|Character|Byte|Short|Integer|Long|Float|Double|String)"
+                    + "|lang\\.(?:Object|Record|Enum|Math|Number|Boolean|Character|Byte|Short|Integer|Long|Float|Double|String)"
                     + "|nio\\.charset\\.(?:Charset|StandardCharsets)"
                     + "|util\\.(?:Optional\\w*|UUID|Currency|Locale|Arrays|Collections|Objects|concurrent\\.(?:TimeUnit|atomic\\.\\w+)))");
 
     /** Leaves out methods such as {@code now}, {@code randomUUID}, {@code getDefault} and {@code getInteger}. */
     private static final Pattern METHODS = Pattern.compile("(?:of|parse|from|empty|unmodifiable|synchronized)\\w*"
             + "|valueOf|copyOf|noneOf|allOf|create|getInstance|forName|forLanguageTag|newKeySet|newSetFromMap"
-            + "|asList|singleton\\w*|requireNonNull|setScale|to(?:Nanos|Millis|Seconds|Minutes|Hours)|\\w+Value");
+            + "|asList|singleton\\w*|requireNonNull|setScale|to(?:Nanos|Millis|Seconds|Minutes|Hours)|\\w+Value"
+            + "|(?:plus|minus|with|at|is)\\w*|\\w+Exact|add|subtract|multiply|divide|negate|abs|min|max|signum|scale"
+            + "|compareTo|equals|name|length|trim|strip|contains|startsWith|endsWith|matches");
 
     private JdkConstants() {}
 
@@ -36,9 +39,12 @@ final class JdkConstants {
                         || METHODS.matcher(code.getName()).matches());
     }
 
-    /** Returns whether the value is a collection or an atomic value of the JDK whose content can change. */
+    /** Returns whether the value is an array, or a collection or an atomic value of the JDK, whose content can change. */
     static boolean isModifiable(Object value) {
         Class<?> type = value.getClass();
+        if (type.isArray()) {
+            return Array.getLength(value) > 0;
+        }
         // The classes of the unmodifiable collections are not public.
         return JdkClasses.isJdkClass(type)
                 && Modifier.isPublic(type.getModifiers())

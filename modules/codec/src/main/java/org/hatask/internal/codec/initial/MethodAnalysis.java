@@ -1,6 +1,5 @@
 package org.hatask.internal.codec.initial;
 
-import java.lang.reflect.Array;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -27,6 +26,9 @@ final class MethodAnalysis extends MethodVisitor implements Opcodes {
     private static final List<Class<?>> PRIMITIVES = List.of(
             boolean.class, char.class, float.class, double.class, byte.class, short.class, int.class, long.class);
 
+    /** A longer array is a buffer, which a small input could make the reader create many times. */
+    private static final int MAX_ARRAY_LENGTH = 100;
+
     private final ClassAnalysis analysis;
     private final Map<Label, Frame> jumps = new HashMap<>();
     private final Map<Label, Set<Label>> handlersByStart = new HashMap<>();
@@ -35,10 +37,14 @@ final class MethodAnalysis extends MethodVisitor implements Opcodes {
     private boolean isReachable = true;
     private @Nullable Frame exit;
 
+    /** Whether the code was pure at the last jump or label. */
+    private boolean wasPureAtBranch;
+
     MethodAnalysis(ClassAnalysis analysis, Frame start) {
         super(SpringAsmInfo.ASM_VERSION);
         this.analysis = analysis;
         this.frame = start;
+        this.wasPureAtBranch = analysis.isPure();
     }
 
     /** Returns the values when the method returns, or null if it always throws. */
@@ -68,6 +74,8 @@ final class MethodAnalysis extends MethodVisitor implements Opcodes {
                     both.get(0).sample() instanceof Integer mask && both.get(1).sample() instanceof Integer bit
                             ? Operand.of(mask & bit)
                             : Operand.UNKNOWN);
+        } else if (opcode == I2L) {
+            frame.push(frame.pop().sample() instanceof Integer number ? Operand.of((long) number) : Operand.UNKNOWN);
         } else if ((opcode >= INEG && opcode <= DNEG) || (opcode >= I2L && opcode <= I2S) || opcode == ARRAYLENGTH) {
             replaceWithUnknown(1);
         } else if (opcode >= IADD && opcode <= DCMPG) {
@@ -76,13 +84,28 @@ final class MethodAnalysis extends MethodVisitor implements Opcodes {
             exit = isReachable ? frame.merge(exit) : exit;
             endPath();
         } else if (opcode == ATHROW) {
+            // A failed check creates no value, so the code that builds its exception does not count.
+            analysis.resetPurity(handlersByStart.isEmpty() ? wasPureAtBranch : analysis.isPure());
             endPath();
         } else if (opcode >= IALOAD && opcode <= SALOAD) {
             giveUp(frame.pop(2));
             frame.push(Operand.UNKNOWN);
+        } else if (opcode >= IASTORE && opcode <= SASTORE) {
+            setElement(frame.pop(3));
         } else {
-            giveUp(frame.pop(
-                    opcode >= IASTORE && opcode <= SASTORE ? 3 : frame.stack().size()));
+            giveUp(frame.pop(frame.stack().size()));
+        }
+    }
+
+    /** Follows only an initializer, which keeps its array on the stack, because any other assignment may be conditional. */
+    private void setElement(List<Operand> operands) {
+        Operand array = operands.get(0);
+        if (frame.stack().contains(array)
+                && operands.stream().allMatch(Operand::isConstant)
+                && operands.get(1).sample() instanceof Integer index) {
+            array.setElement(index, operands.get(2));
+        } else {
+            giveUp(operands);
         }
     }
 
@@ -124,9 +147,9 @@ final class MethodAnalysis extends MethodVisitor implements Opcodes {
     }
 
     private Operand newArray(@Nullable Object elementType) {
-        boolean isEmpty = Integer.valueOf(0).equals(frame.pop().sample());
-        return isEmpty && elementType instanceof Class<?> type
-                ? Operand.of(Array.newInstance(type, 0))
+        int length = frame.pop().sample() instanceof Integer constant ? constant : -1;
+        return length >= 0 && length <= MAX_ARRAY_LENGTH && elementType instanceof Class<?> type
+                ? Operand.newArray(type, length)
                 : Operand.UNKNOWN;
     }
 
@@ -171,6 +194,7 @@ final class MethodAnalysis extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitJumpInsn(int opcode, Label target) {
+        wasPureAtBranch = analysis.isPure();
         if (opcode == GOTO) {
             jumpToOneOf(target);
             return;
@@ -227,6 +251,7 @@ final class MethodAnalysis extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitLabel(Label label) {
+        wasPureAtBranch = analysis.isPure();
         passed.add(label);
         Frame jumped = jumps.remove(label);
         if (jumped != null) {

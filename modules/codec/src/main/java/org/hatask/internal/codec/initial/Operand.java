@@ -1,5 +1,6 @@
 package org.hatask.internal.codec.initial;
 
+import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
@@ -36,6 +37,23 @@ final class Operand {
         operand.recipe = () -> constant;
         operand.sample = constant;
         return operand;
+    }
+
+    static Operand newArray(Class<?> elementType, int length) {
+        Operand operand = of(Array.newInstance(elementType, length));
+        operand.recipe = () -> Array.newInstance(elementType, length);
+        return operand;
+    }
+
+    /** Sets an element of this array. The array and the element are constants. */
+    void setElement(int index, Operand element) {
+        Recipe before = Objects.requireNonNull(recipe);
+        Recipe value = Objects.requireNonNull(element.recipe);
+        recipe = () -> {
+            Object array = Objects.requireNonNull(before.create());
+            Array.set(array, index, convert(value.create(), array.getClass().getComponentType()));
+            return array;
+        };
     }
 
     /** Makes this operand the result of pure code. The arguments are constants, and start with the receiver if there is one. */
