@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,7 +40,7 @@ final class ProtobufShape extends Shape {
 
     private static final String BYTES = ".protobuf";
 
-    /** The JSON member for the number of bytes that were unknown fields already for the writer. Omitted if zero. */
+    /** The JSON member for the writer's own result of {@link #countUnknown}. Omitted if zero. */
     private static final String UNKNOWN = ".unknown";
 
     /** The units of the decoding budget for parsing one byte. References let many messages share their bytes. */
@@ -54,6 +55,8 @@ final class ProtobufShape extends Shape {
     /** Returns a parser that discards unknown fields at any depth. Null for a lite message, which has no such parser. */
     private final @Nullable Method discardingParser;
 
+    private final @Nullable Method allFields;
+    private final @Nullable Method constantIndex;
     private final boolean isBuilder;
     private final boolean writesFields;
     private final ValuePosition bytesPosition;
@@ -75,6 +78,11 @@ final class ProtobufShape extends Shape {
                             && ClassUtils.isPresent(PACKAGE + "DiscardUnknownFieldsParser", type().getClassLoader())
                     ? load("DiscardUnknownFieldsParser").getMethod("wrap", load("Parser"))
                     : null;
+            this.allFields =
+                    discardingParser == null ? null : load("MessageOrBuilder").getMethod("getAllFields");
+            this.constantIndex = discardingParser == null
+                    ? null
+                    : load("Descriptors$EnumValueDescriptor").getMethod("getIndex");
         } catch (ReflectiveOperationException e) {
             throw new ValueCodecException(
                     "is a " + name() + ", which protobuf's compiler has not generated; pass its toByteArray()", e);
@@ -107,7 +115,7 @@ final class ProtobufShape extends Shape {
         }
         Object message = isBuilder ? call(ClassUtils.getMethod(type(), "buildPartial"), value) : value;
         byte[] bytes = (byte[]) call(toBytes, message);
-        int unknown = countUnknownBytes(bytes.length, bytes);
+        int unknown = countUnknown(message, bytes);
         // Without a registry, extensions are parsed as unknown fields.
         if ((unknown != 0 || discardingParser == null)
                 && !call(parse, parser(), bytes).equals(message)) {
@@ -140,7 +148,7 @@ final class ProtobufShape extends Shape {
         }
         in.budget().charge((long) UNITS_PER_BYTE * bytes.length);
         Object message = call(parse, parser(), bytes);
-        if (countUnknownBytes((int) call(size, message), bytes) > unknownToWriter) {
+        if (countUnknown(message, bytes) > unknownToWriter) {
             // The rule for unknown fields applies. The writer has set this one, so it is never empty.
             in.unknownFields().add(new UnknownField(type(), "(without a name)", 0, false));
         }
@@ -153,10 +161,30 @@ final class ProtobufShape extends Shape {
         return call(parser, call(defaultInstance, null));
     }
 
-    private int countUnknownBytes(int messageSize, byte[] bytes) throws ValueCodecException {
-        return discardingParser == null
-                ? 0
-                : messageSize - (int) call(size, call(parse, call(discardingParser, null, parser()), bytes));
+    /** Returns the bytes of the unknown fields plus the number of unknown enum constants, at any depth. */
+    private int countUnknown(Object message, byte[] bytes) throws ValueCodecException {
+        if (discardingParser == null) {
+            return 0;
+        }
+        Object known = call(parse, call(discardingParser, null, parser()), bytes);
+        return (int) call(size, message) - (int) call(size, known) + countUnknownConstants(known);
+    }
+
+    /** An enum of proto3 keeps an unknown number in its field, and the getter returns {@code UNRECOGNIZED}. */
+    private int countUnknownConstants(Object value) throws ValueCodecException {
+        if (constantIndex != null && constantIndex.getDeclaringClass().isInstance(value)) {
+            return (int) call(constantIndex, value) < 0 ? 1 : 0;
+        }
+        Object parts = allFields != null && allFields.getDeclaringClass().isInstance(value)
+                ? ((Map<?, ?>) call(allFields, value)).values()
+                : value;
+        int count = 0;
+        if (parts instanceof Collection<?> collection) {
+            for (Object part : collection) {
+                count += countUnknownConstants(part);
+            }
+        }
+        return count;
     }
 
     /** Reads the form of format 1. */

@@ -10,9 +10,11 @@ import com.google.protobuf.DescriptorProtos.FeatureSet;
 import com.google.protobuf.DescriptorProtos.UninterpretedOption.NamePart;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Empty;
+import com.google.protobuf.Field;
 import com.google.protobuf.JavaFeaturesProto;
 import com.google.protobuf.Message;
 import com.google.protobuf.Struct;
+import com.google.protobuf.Type;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.Value;
 import java.util.List;
@@ -92,6 +94,19 @@ class ProtobufTest {
                         .with(UnknownField.Policy.DROP_IF_EMPTY)
                         .read(json, null))
                 .hasMessage("a field is not declared in com.google.protobuf.Empty and would be lost");
+    }
+
+    @Test
+    void anEnumConstantThatOnlyTheWriterDeclaresIsUnknown() throws Exception {
+        Type message =
+                Type.newBuilder().addFields(Field.newBuilder().setKindValue(99)).build();
+        StateFormat.Values values = values(Type.class).with(UnknownField.Policy.REFUSE);
+        byte[] forwarded = values.write(message);
+        byte[] ofNewerVersion =
+                new String(forwarded, UTF_8).replace(",\".unknown\":1", "").getBytes(UTF_8);
+
+        assertThat(values.read(forwarded, null)[0]).isEqualTo(message);
+        assertThatThrownBy(() -> values.read(ofNewerVersion, null)).isInstanceOf(UnknownField.RefusedException.class);
     }
 
     @Test
