@@ -73,8 +73,9 @@ public sealed interface Outcome {
      *
      * @param error the exception to throw to the caller
      * @param typeNames the class name of the original exception, followed by the names of its superclasses
+     * @param followsCommit whether the future of a direct call has failed after its transaction's commit, which a retry would repeat
      */
-    record Failed(Throwable error, List<String> typeNames) implements Outcome {
+    record Failed(Throwable error, List<String> typeNames, boolean followsCommit) implements Outcome {
 
         /** The exceptions that another attempt with the same user and the same arguments would throw again. */
         private static final Set<String> REJECTIONS = Set.of(
@@ -88,6 +89,10 @@ public sealed interface Outcome {
 
         public Failed {
             typeNames = List.copyOf(typeNames);
+        }
+
+        public Failed(Throwable error, List<String> typeNames) {
+            this(error, typeNames, false);
         }
 
         /** Creates the outcome for an exception that was thrown in this process. */

@@ -1,5 +1,6 @@
 package org.hatask.internal.attempt;
 
+import org.springframework.util.ObjectUtils;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
@@ -53,6 +54,9 @@ public class TaskCodec {
 
     /** Matches a class name of any JVM language. */
     private static final Pattern TYPE_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-/]{1,1024}");
+
+    /** Follows the type names of a failure that {@linkplain Outcome.Failed#followsCommit follows a commit}. No class has this name. */
+    private static final String AFTER_COMMIT = "after-commit";
 
     private static final JsonFactory JSON = new JsonFactory();
 
@@ -460,6 +464,9 @@ public class TaskCodec {
     private static byte[] writeError(StateFormat.Values errors, Outcome.Failed failure) {
         Throwable error = failure.error();
         String[] types = failure.typeNames().toArray(String[]::new);
+        if (failure.followsCommit()) {
+            types = ObjectUtils.addObjectToArray(types, AFTER_COMMIT);
+        }
         try {
             return errors.write(types, safeMessage(error), error);
         } catch (ValueCodecException e) {
@@ -500,12 +507,13 @@ public class TaskCodec {
                     "The exception of task " + task + " from node " + nodeId + " cannot be deserialized", e);
         }
         // The parts are those of writeError: the type names, the message and the exception.
-        List<String> types = typeNames((String[]) parts[0]);
+        List<String> types = new ArrayList<>(typeNames((String[]) parts[0]));
+        boolean followsCommit = types.remove(AFTER_COMMIT);
         if (types.isEmpty()) {
             throw new CodecException("The exception of task " + task + " from node " + nodeId + " has no type", null);
         }
         if (parts[2] instanceof Throwable error && error.getClass().getName().equals(types.get(0))) {
-            return new Outcome.Failed(error, types);
+            return new Outcome.Failed(error, types, followsCommit);
         }
         if (tasksWithLostExceptions.add(task.name())) {
             log.warn(
@@ -525,7 +533,7 @@ public class TaskCodec {
         if (parts[2] instanceof RemoteTaskException unknown) {
             remote.setStackTrace(unknown.getStackTrace());
         }
-        return new Outcome.Failed(remote, types);
+        return new Outcome.Failed(remote, types, followsCommit);
     }
 
     /** Returns the names, or an empty list if any of them is not a valid class name. */

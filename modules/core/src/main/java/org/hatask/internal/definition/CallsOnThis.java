@@ -1,5 +1,6 @@
 package org.hatask.internal.definition;
 
+import java.util.function.BiConsumer;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
@@ -31,7 +32,8 @@ import org.springframework.util.ClassUtils;
 /**
  * Checks the calls of a bean's tasks on {@code this}, which bypass the proxy. Refuses such a call if the task has a {@linkplain
  * TaskMethod#requirement() requirement}, and an <em>entry</em> leads to the call. An entry is a constructor, or a method that is no task
- * and that another bean or Spring can call. Every other call causes a warning. Used by one thread.
+ * and that another bean or Spring can call. Also refuses the parent of a batch that leads to such a call of a durable task. Every other call
+ * causes a warning. Used by one thread.
  */
 final class CallsOnThis {
 
@@ -85,7 +87,10 @@ final class CallsOnThis {
         }
         found.calls.keySet().stream()
                 .filter(member -> found.isEntry(member) && !refusedMethods.contains(member))
-                .forEach(found::refuseCallsFrom);
+                .forEach(entry -> found.followCalls(entry, (call, task) -> found.refuseUnlessMeant(entry, call, task)));
+        tasks.stream()
+                .filter(task -> StoredSettings.then(task) != null)
+                .forEach(parent -> found.followCalls(parent.method(), (call, task) -> found.refuseChild(parent, task)));
         found.warn();
     }
 
@@ -107,15 +112,16 @@ final class CallsOnThis {
         return !(isPrivate || Modifier.isProtected(modifiers)) || SpringCallbacks.mayCall(method);
     }
 
-    private void refuseCallsFrom(Executable entry) {
-        Set<Executable> reached = new HashSet<>(Set.of(entry));
+    /** Passes each call of a task on {@code this} that the start leads to. */
+    private void followCalls(Executable start, BiConsumer<MethodCalls.Call, TaskMethod> check) {
+        Set<Executable> reached = new HashSet<>(Set.of(start));
         Deque<Executable> open = new ArrayDeque<>(reached);
         while (!open.isEmpty()) {
             for (MethodCalls.Call call : calls.getOrDefault(open.remove(), List.of())) {
                 Executable called = target(call);
                 TaskMethod task = call.isVirtual() ? tasksBySignature.get(call.signature()) : null;
                 if (task != null) {
-                    refuseUnlessMeant(entry, call, task);
+                    check.accept(call, task);
                 }
                 if (called != null && reached.add(called)) {
                     open.add(called);
@@ -139,6 +145,20 @@ final class CallsOnThis {
                         + task.name() + " " + requirement
                         + ", but would run at once, as an ordinary method on the caller's node.",
                 REMEDY + " If only tasks use the calling method, make it private.");
+    }
+
+    private void refuseChild(TaskMethod parent, TaskMethod task) {
+        // A parent and its overloads share their work, and are not meant as children.
+        boolean isChild = tasksBySignature.values().stream()
+                .filter(each -> each.method().getName().equals(task.method().getName()))
+                .allMatch(each -> StoredSettings.then(each) == null);
+        if (task.isDurable() && isChild) {
+            throw new InvalidTaskException(
+                    beanClass.getName() + "." + parent.method().getName() + "() calls " + task.method().getName()
+                            + "() on 'this', which bypasses @HaTask. Task " + task.name()
+                            + " would run at once and outside the batch, so the batch's result would lack it.",
+                    REMEDY);
+        }
     }
 
     /** Recognizes a node that initializes itself with its {@code ALL} task, and code that Spring starts only on the task's master. */

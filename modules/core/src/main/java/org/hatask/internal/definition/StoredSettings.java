@@ -40,8 +40,13 @@ public record StoredSettings(
                 requireNonNullElse(task.slowAfter(), TaskDefinition.NO_LIMIT),
                 NodeConcurrency.find(task.beanName(), task.beanClass(), task.method(), task.placeholders()),
                 retention,
-                taskName(task, override.then(), annotation.then()),
+                then(task),
                 taskName(task, override.onFailure(), annotation.onFailure()));
+    }
+
+    /** Returns the task that follows the batch, or null if the task is no parent. */
+    static @Nullable String then(TaskMethod task) {
+        return taskName(task, task.override().then(), task.annotation().then());
     }
 
     /** Returns the name of another task, or null for none. An empty name in the configuration overrides the annotation. */

@@ -108,7 +108,8 @@ public final class RetryPolicy {
      * outermost one that either list matches decides.
      */
     public boolean covers(Outcome.Failed failed) {
-        if (isRejection(failed)
+        if (failed.followsCommit()
+                || isRejection(failed)
                 || failed.isCausedBy(SnoozeException.class)
                 || failed.isCausedBy(LostChildrenException.class)) {
             return false;

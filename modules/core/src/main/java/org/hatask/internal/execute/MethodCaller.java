@@ -51,9 +51,6 @@ final class MethodCaller {
     private final OutcomeListener listener;
     private final RetryLog retryLog;
 
-    /** The names of the tasks that {@link #warnIfCommitted} has reported. */
-    private final Set<String> warnedTasks = ConcurrentHashMap.newKeySet();
-
     /**
      * Cancels futures, whose callbacks may block, and finishes asynchronous parents of batches. Never closed, because attempts are still stopped after the executor
      * has closed.
@@ -242,6 +239,7 @@ final class MethodCaller {
         Attempt attempt = runningAttempt.details();
         RetrySettings retry = attempt.task().retry().forCalls();
         boolean hasLoggedTrace = retry.maxAttempts() > 1
+                && !failed.followsCommit()
                 && !failed.isCausedBy(SnoozeException.class)
                 && retry.noRetryFor().stream().noneMatch(type -> type.isInstance(failed.error()))
                 && retryLog.warnIfTraceIsDue(
@@ -292,9 +290,6 @@ final class MethodCaller {
                         Throwable cause = error instanceof CompletionException && error.getCause() != null
                                 ? error.getCause()
                                 : error;
-                        if (cause != null) {
-                            warnIfCommitted(runningAttempt);
-                        }
                         finish(
                                 runningAttempt,
                                 startNanos,
@@ -303,16 +298,6 @@ final class MethodCaller {
                         runningAttempt.recordEngineError(e);
                     }
                 }));
-    }
-
-    private void warnIfCommitted(RunningAttempt failed) {
-        if (failed.hasCommittedBeforeResult() && warnedTasks.add(failed.task())) {
-            log.warn(
-                    "The future of task {} failed after the method's transaction had committed. The changes stay, and each"
-                            + " retry makes them again. Wait for the result inside the @Transactional method, or make the"
-                            + " changes idempotent. This warning appears once for each task",
-                    failed.details());
-        }
     }
 
     /** Cancels the future. This may block, because it runs the application's callbacks on the future. */
@@ -359,7 +344,9 @@ final class MethodCaller {
                 return new Outcome.Succeeded(result);
             }
             Outcome.Failed failed = Outcome.Failed.of(error);
-            return runningAttempt.isDurable() ? failed.orSnoozed() : failed;
+            return runningAttempt.isDurable()
+                    ? failed.orSnoozed()
+                    : new Outcome.Failed(error, failed.typeNames(), runningAttempt.hasCommittedBeforeResult());
         }
         if (error != null) {
             log.debug("Task {} threw after it was stopped ({})", attempt, stop, error);

@@ -284,7 +284,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         betweenSteps = action;
     }
 
-    /** Records that the method's transaction commits although its future is not complete. */
+    /** Records that the method's transaction may have committed although its future was not complete. */
     void markCommittedBeforeResult() {
         committedBeforeResult = true;
     }

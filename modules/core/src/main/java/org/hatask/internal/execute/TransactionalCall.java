@@ -1,5 +1,6 @@
 package org.hatask.internal.execute;
 
+import org.springframework.transaction.support.TransactionSynchronization;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Future;
 import org.aopalliance.intercept.MethodInvocation;
@@ -38,13 +39,20 @@ public record TransactionalCall(RunningAttempt running, Object advice, MethodInv
                 || attempt().task().signature().isSuspending();
     }
 
-    /** Records that a direct call commits before its future is complete, so that a later failure causes a warning. */
+    /** Records that a direct call commits before its future is complete, so that a later failure is final. */
     private void markIfUnfinished(@Nullable Object returned) {
         if (returned instanceof Future<?> future
                 && !future.isDone()
                 && TransactionSynchronizationManager.isActualTransactionActive()
                 && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-            running.markCommittedBeforeResult();
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int status) {
+                    if (status != STATUS_ROLLED_BACK) {
+                        running.markCommittedBeforeResult();
+                    }
+                }
+            });
         }
     }
 

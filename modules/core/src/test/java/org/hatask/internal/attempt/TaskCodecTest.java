@@ -93,6 +93,19 @@ class TaskCodecTest {
     }
 
     @Test
+    void theCallerLearnsThatAFailureFollowsACommit() {
+        Outcome.Failed failed = Outcome.Failed.of(new IllegalStateException("closed"));
+
+        Outcome.Failed read = codec.readError(
+                book, codec.writeError(book, new Outcome.Failed(failed.error(), failed.typeNames(), true)), "n1");
+
+        assertThat(read.followsCommit()).isTrue();
+        assertThat(read.typeNames()).isEqualTo(failed.typeNames());
+        assertThat(codec.readError(book, codec.writeError(book, failed), "n1").followsCommit())
+                .isFalse();
+    }
+
+    @Test
     @Tag(Fixtures.TAG)
     void theRawArraysOfEachVersionAreRead() throws Exception {
         int[] pixels = new Random(1).ints(33).toArray();

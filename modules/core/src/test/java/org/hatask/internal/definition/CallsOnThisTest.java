@@ -153,8 +153,17 @@ class CallsOnThisTest {
         }
     }
 
+    static class Parent extends Desk {
+        @HaTask(delivery = Delivery.DURABLE, then = "close")
+        public void split() {
+            settle();
+            mail("a");
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({
+        "Parent, Parent.split() calls mail() on 'this', outside the batch",
         "InAnonymousClass, InAnonymousClass.order() calls mail(), is durable",
         "InInnerClass, InInnerClass.close() calls settle() on 'this' in helper(), has the role MASTER",
         "ThroughATask, ThroughATask.order() calls mail() on 'this' in confirm(), is durable",
@@ -197,6 +206,18 @@ class CallsOnThisTest {
         @HaTask(name = "mail-all", delivery = Delivery.DURABLE)
         public void mail() {
             mail("everybody");
+        }
+    }
+
+    static class DelegatingParents extends Desk {
+        @HaTask(name = "mail-all", delivery = Delivery.DURABLE, then = "close")
+        public void mail() {
+            mail("everybody");
+        }
+
+        @HaTask(delivery = Delivery.DURABLE, then = "close")
+        public void nightly() {
+            mail();
         }
     }
 
@@ -265,6 +286,7 @@ class CallsOnThisTest {
                 ProxyInAnonymousClass.class,
                 TaskWithHelper.class,
                 DelegatingOverload.class,
+                DelegatingParents.class,
                 TaskForAnyNode.class,
                 Replaced.class,
                 LoadsItsCache.class,

@@ -66,6 +66,10 @@ class CrashingTaskTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void advance(String name) throws InterruptedException {
+            advanceOnce(name);
+        }
+
+        private void advanceOnce(String name) throws InterruptedException {
             TaskContext context = TaskContext.current();
             Runnable save = () ->
                     context.saveCheckpoint(context.checkpoint(Integer.class).orElse(0) + 1);
@@ -92,7 +96,7 @@ class CrashingTaskTest {
         @HaTask(delivery = Delivery.DURABLE, then = "jobs.finish")
         public void parent(String kind) throws InterruptedException {
             tasks.getObject().prepare("jobs.child").submit();
-            advance(kind);
+            advanceOnce(kind);
         }
 
         @HaTask(delivery = Delivery.DURABLE)

@@ -75,6 +75,10 @@ class ShutdownExceptionsTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void any(String kind) {
+            work(kind);
+        }
+
+        private void work(String kind) {
             TaskContext context = TaskContext.current();
             if (kind.contains("snooze") && context.attempt() == 1) {
                 if (kind.contains("step")) {

@@ -219,9 +219,10 @@ class StepsTest {
             once();
         }
 
-        @HaTask(name = "failsLater")
+        @HaTask(name = "failsLater", retry = @Retry(maxAttempts = 3, delay = "1ms"))
         @Transactional
         public CompletableFuture<Void> failsLater() {
+            EVENTS.add("credit");
             CompletableFuture<Void> result = new CompletableFuture<>();
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
@@ -272,7 +273,7 @@ class StepsTest {
 
         @HaTask(name = "parent", delivery = Delivery.DURABLE, then = "close")
         public void parent() throws Exception {
-            once();
+            body.run(TaskContext.current());
         }
 
         @HaTask(name = "child", delivery = Delivery.DURABLE)
@@ -486,12 +487,10 @@ class StepsTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aFutureThatFailsAfterTheCommitIsReportedOnce(CapturedOutput output) {
-        assertThat(work.failsLater()).failsWithin(LONG);
-        assertThat(work.failsLater()).failsWithin(LONG);
+    void aDirectCallIsNotRetriedIfItsFutureFailsAfterTheCommit() {
+        assertThat(work.failsLater()).failsWithin(LONG).withThrowableThat().withCauseInstanceOf(IOException.class);
 
-        assertThat(output.getAll()).containsOnlyOnce("failed after the method's transaction had committed");
+        assertThat(EVENTS).containsExactly("credit");
     }
 
     @Test
