@@ -41,6 +41,7 @@ import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.UnknownField;
 import org.hatask.internal.codec.format.UnknownField.Policy;
 import org.hatask.internal.codec.format.ValueCodecException;
+import org.hatask.internal.codec.format.ValueDigest;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.hatask.internal.codec.jdk.JdkType;
 import org.hatask.internal.codec.jdk.JdkTypes;
@@ -265,6 +266,21 @@ public final class StateFormat {
          */
         public byte[] write(@Nullable Object... values) throws ValueCodecException {
             return writeUntilAcceptable(values, null, this::warnOfOmission);
+        }
+
+        /** Returns whether two results of {@link #read} have the same {@linkplain ValueDigest state}; false if they cannot be compared. */
+        public boolean haveSameState(@Nullable Object[] first, @Nullable Object[] second) {
+            ValueDigest digest = new ValueDigest(factory, shapes, allowed, 16L * maxLength);
+            try {
+                for (int i = 0; i < positions.length; i++) {
+                    if (!digest.of(positions[i], first[i]).equals(digest.of(positions[i], second[i]))) {
+                        return false;
+                    }
+                }
+                return true;
+            } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
+                return false;
+            }
         }
 
         /** Leaves out the problem's message, which may contain a value. */

@@ -285,6 +285,11 @@ public class TaskCodec {
                 Policy.REFUSE);
     }
 
+    /** Compares two deserialized argument lists by their state, without {@code equals}. */
+    public boolean areSameArguments(TaskDefinition task, @Nullable Object[] first, @Nullable Object[] second) {
+        return formats(task).arguments().haveSameState(first, second);
+    }
+
     /**
      * Returns whether the value is immutable and certainly serializable, so that the caller and the method may share
      * the object. All other values are copied, even in a local call.

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * type. A {@linkplain Shape shape} writes and reads the instances of one class. In names, "error" means any
  * {@code Throwable}.
  */
-public final class StateWriter {
+public class StateWriter {
 
     public static final String TYPE = ".type";
     public static final String VALUE = ".value";

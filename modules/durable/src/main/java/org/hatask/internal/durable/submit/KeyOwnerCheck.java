@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.submit;
 
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,7 +7,6 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.hatask.HaTaskRejectedException;
-import org.hatask.TaskArgumentException;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.context.CallerContext;
@@ -17,7 +15,6 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.DuplicateCheck;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.StoredContext;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses a duplicate that would give one user the result of another, or would drop the user's work for that of another. Duplicates of one
@@ -99,25 +96,17 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
         return type != void.class && type != Void.class && !KotlinFunctions.isUnit(type);
     }
 
-    /** Equal arguments can have different texts: an older version may have written the owner's, and a set has no fixed order. */
+    /** Equal arguments can have different texts: an older version may have written the owner's, and collections differ in class and order. */
     private boolean areEqual(TaskDefinition task, String arguments, String ownerArguments, String ownerContext) {
         if (arguments.equals(ownerArguments)) {
             return true;
         }
         try {
-            @Nullable Object[] own = codec.readStoredArguments(task, arguments, codec.version());
-            @Nullable
-            Object[] owners = codec.readStoredArguments(task, ownerArguments, StoredContext.writer(ownerContext));
-            byte[] ownText = codec.writeArguments(task, own);
-            byte[] ownersText = codec.writeArguments(task, owners);
-            if (Arrays.equals(ownText, ownersText)) {
-                return true;
-            }
-            // An equals() that compares only an id is not enough, so the texts may differ only in their order.
-            Arrays.sort(ownText);
-            Arrays.sort(ownersText);
-            return Arrays.equals(ownText, ownersText) && Arrays.deepEquals(own, owners);
-        } catch (CodecException | TaskArgumentException e) {
+            return codec.areSameArguments(
+                    task,
+                    codec.readStoredArguments(task, arguments, codec.version()),
+                    codec.readStoredArguments(task, ownerArguments, StoredContext.writer(ownerContext)));
+        } catch (CodecException e) {
             return false;
         }
     }
