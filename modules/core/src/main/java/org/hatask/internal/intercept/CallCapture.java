@@ -2,6 +2,7 @@ package org.hatask.internal.intercept;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.hatask.HaTasks;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -9,18 +10,23 @@ import org.jspecify.annotations.Nullable;
 /** Records the call of a task in the lambda of {@link HaTasks#prepare(HaTasks.Call)}. The calling thread owns the state. */
 public final class CallCapture {
 
-    /** A call that has reached the proxy of its bean, and was neither stored nor executed. */
-    public record Captured(TaskDefinition task, @Nullable Object[] arguments) {}
+    /** Handles a call that has reached the proxy of its bean, and is neither stored nor executed. */
+    public interface Recorder<T> {
+        T record(TaskDefinition task, @Nullable Object[] arguments);
+    }
 
-    private static final ThreadLocal<@Nullable List<Captured>> CALLS = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable Recording<?>> RECORDING = new ThreadLocal<>();
 
     private CallCapture() {}
 
-    /** Runs the lambda, and returns its only call of a task. */
-    public static Captured capture(HaTasks.Call lambda) {
-        List<Captured> outer = CALLS.get();
-        List<Captured> calls = new ArrayList<>();
-        CALLS.set(calls);
+    /**
+     * Runs the lambda, and returns the recorder's result for its only call of a task. The recorder runs during that call, so it sees the
+     * user and the values that the lambda has set. Its exception is thrown after the lambda, which therefore cannot hide it.
+     */
+    public static <T> T capture(HaTasks.Call lambda, Recorder<T> recorder) {
+        Recording<?> outer = RECORDING.get();
+        Recording<T> recording = new Recording<>(recorder);
+        RECORDING.set(recording);
         try {
             lambda.run();
         } catch (RuntimeException e) {
@@ -31,8 +37,9 @@ public final class CallCapture {
             }
             throw new IllegalArgumentException("The lambda of prepare(…) threw " + e + ", so no task is prepared.", e);
         } finally {
-            CALLS.set(outer);
+            RECORDING.set(outer);
         }
+        List<TaskDefinition> calls = recording.tasks;
         if (calls.isEmpty()) {
             throw new IllegalArgumentException(
                     "The lambda of prepare(…) called no task through a Spring proxy."
@@ -41,16 +48,19 @@ public final class CallCapture {
         }
         if (calls.size() > 1) {
             throw new IllegalArgumentException("The lambda of prepare(…) called " + calls.size() + " tasks: "
-                    + calls.stream().map(Captured::task).distinct().toList()
+                    + calls.stream().distinct().toList()
                     + ". None is submitted. Prepare each call separately, and pass the results to submitAll(…).");
         }
-        return calls.get(0);
+        if (recording.failure != null) {
+            throw recording.failure;
+        }
+        return Objects.requireNonNull(recording.result);
     }
 
     /** Records the call and returns true if the current thread is inside {@link #capture}. */
     static boolean offer(TaskDefinition task, @Nullable Object[] arguments) {
-        List<Captured> calls = CALLS.get();
-        if (calls == null) {
+        Recording<?> recording = RECORDING.get();
+        if (recording == null) {
             return false;
         }
         if (!task.isDurable()) {
@@ -58,7 +68,32 @@ public final class CallCapture {
                     "The lambda of prepare(…) called task '" + task + "', which is not durable."
                             + " Annotate it with @HaTask(delivery = DURABLE), or call it outside the lambda.");
         }
-        calls.add(new Captured(task, arguments));
+        recording.add(task, arguments);
         return true;
+    }
+
+    private static final class Recording<T> {
+
+        private final Recorder<T> recorder;
+        private final List<TaskDefinition> tasks = new ArrayList<>();
+        private @Nullable T result;
+        private @Nullable RuntimeException failure;
+
+        Recording(Recorder<T> recorder) {
+            this.recorder = recorder;
+        }
+
+        void add(TaskDefinition task, @Nullable Object[] arguments) {
+            tasks.add(task);
+            // The recorder runs method security and validators, which may call tasks of their own.
+            RECORDING.remove();
+            try {
+                result = recorder.record(task, arguments);
+            } catch (RuntimeException e) {
+                failure = e;
+            } finally {
+                RECORDING.set(this);
+            }
+        }
     }
 }

@@ -25,6 +25,7 @@ import org.hatask.internal.durable.submit.Submission;
 import org.hatask.internal.durable.submit.SubmitOptions;
 import org.hatask.internal.durable.transaction.BaomidouTransaction;
 import org.hatask.internal.durable.transaction.Transaction;
+import org.hatask.internal.intercept.CallCapture;
 import org.hatask.internal.intercept.DurableCalls;
 import org.hatask.internal.node.Engine;
 import org.jspecify.annotations.Nullable;
@@ -94,7 +95,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public TaskSubmission prepare(Call call) {
-        return new PreparedSubmission(submitter, calls.checkCall(call));
+        requireArgument(call, "call of the task");
+        return CallCapture.capture(
+                call, (task, arguments) -> new PreparedSubmission(submitter, calls.checkArguments(task, arguments)));
     }
 
     @Override

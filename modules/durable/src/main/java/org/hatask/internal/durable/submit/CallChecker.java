@@ -3,7 +3,6 @@ package org.hatask.internal.durable.submit;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Supplier;
-import org.hatask.HaTasks;
 import org.hatask.TaskArgumentException;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.TaskCodec;
@@ -12,7 +11,6 @@ import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.StoredContext;
-import org.hatask.internal.intercept.CallCapture;
 import org.hatask.internal.intercept.SubmissionCheck;
 import org.jspecify.annotations.Nullable;
 
@@ -31,13 +29,6 @@ public record CallChecker(Supplier<TaskRegistry> registry, TaskCodec codec, Subm
     public CheckedCall checkInterceptedCall(TaskDefinition task, @Nullable Object[] arguments) {
         return new CheckedCall(
                 task, serializeArguments(task, arguments), task.flow().key(arguments));
-    }
-
-    /** Runs the lambda of {@link HaTasks#prepare(HaTasks.Call)}, and checks its call. */
-    public CheckedCall checkCall(HaTasks.Call call) {
-        requireArgument(call, "call of the task");
-        CallCapture.Captured captured = CallCapture.capture(call);
-        return checkArguments(captured.task(), captured.arguments());
     }
 
     /**
@@ -103,7 +94,8 @@ public record CallChecker(Supplier<TaskRegistry> registry, TaskCodec codec, Subm
         return definition;
     }
 
-    private CheckedCall checkArguments(TaskDefinition definition, @Nullable Object[] arguments) {
+    /** Checks a call that nothing has authorized yet. */
+    public CheckedCall checkArguments(TaskDefinition definition, @Nullable Object[] arguments) {
         String serialized;
         try {
             serialized = serializeArguments(definition, arguments);
