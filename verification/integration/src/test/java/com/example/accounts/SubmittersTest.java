@@ -7,9 +7,15 @@ import io.micrometer.context.ContextRegistry;
 import io.micrometer.context.integration.Slf4jThreadLocalAccessor;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +82,28 @@ class SubmittersTest {
         }
     }
 
+    /** Has no {@code equals}. */
+    static class Folder {
+
+        final String name;
+        final List<Object> content = new ArrayList<>();
+
+        Folder(String name, Object... content) {
+            this.name = name;
+            this.content.addAll(List.of(content));
+        }
+
+        static Folder withCycle(String name) {
+            Folder folder = new Folder(name);
+            folder.content.add(new Folder("child", folder));
+            return folder;
+        }
+    }
+
     static class Desk {
+
+        @HaTask(name = "file", delivery = Delivery.DURABLE)
+        public void file(List<?> items) {}
 
         @HaTask(name = "statement", delivery = Delivery.DURABLE)
         public CompletableFuture<String> statement() {
@@ -237,6 +264,18 @@ class SubmittersTest {
     }
 
     @Test
+    void aTaskHasTheUserAndTheTenantThatTheLambdaSetsForItsCall() {
+        TaskSubmission prepared = tasks.prepare(() -> {
+            become("alice", "ash");
+            assertThat(desk.statement()).isDone();
+            become("admin", "office");
+        });
+
+        assertRefused(prepared::submit, "when the task was prepared");
+        assertThat(tasks.submitAll(List.of(prepared))).map(this::resultOf).containsExactly("alice@ash");
+    }
+
+    @Test
     void theSubmitterAddsWhatIsMissing() {
         List<TaskSubmission> prepared = onAnotherThread(
                 () -> List.of(statement(null, null), statement(ANONYMOUS, "ash"), statement("alice", null)));
@@ -383,6 +422,49 @@ class SubmittersTest {
                 .containsOnly(first.id());
         assertRefused(pay("bob", fee)::submit, "other arguments");
         assertRefused(pay("bob", rent, new Payment(2, 8))::submit, "other arguments");
+    }
+
+    @Test
+    void argumentsAreComparedByTheirState() {
+        Folder a = new Folder("a", List.of(1));
+        Folder b = new Folder("b");
+
+        assertDuplicate(List.of("a"), new ArrayList<>(List.of("a")));
+        assertDuplicate(List.of(Set.of("a", "b")), List.of(new TreeSet<>(Set.of("b", "a"))));
+        assertDuplicate(List.of(new LinkedHashSet<>(List.of(a, b))), List.of(new LinkedHashSet<>(List.of(b, a))));
+        Map<String, Integer> reversed = new LinkedHashMap<>(Map.of("b", 2));
+        reversed.put("a", 1);
+        assertDuplicate(List.of(new TreeMap<>(reversed)), List.of(reversed));
+        assertDuplicate(List.of(a, a), List.of(a, new Folder("a", new ArrayList<>(List.of(1)))));
+        assertDuplicate(List.of(Folder.withCycle("a")), Arrays.asList(Folder.withCycle("a")));
+        List<Object> values = List.of(new int[5000], new byte[] {1}, Duration.ZERO, Optional.of(Write.AT_ONCE), 1.5);
+        assertDuplicate(values, new ArrayList<>(values));
+
+        assertOtherArguments(List.of("a", "b"), List.of("b", "a"));
+        assertOtherArguments(List.of(1), List.of(1L));
+        assertOtherArguments(List.of(Set.of("a")), List.of(List.of("a")));
+        assertOtherArguments(List.of(Map.of("a", 1, "b", 2)), List.of(Map.of("a", 2, "b", 1)));
+        assertOtherArguments(List.of(new Payment(1, 12)), List.of(new Payment(1, 21)));
+        assertOtherArguments(List.of(Folder.withCycle("a")), List.of(Folder.withCycle("b")));
+    }
+
+    private void assertDuplicate(List<?> first, List<?> second) {
+        String shared = UUID.randomUUID().toString();
+        assertThat(file("alice", shared, first)).isEqualTo(file("bob", shared, second));
+    }
+
+    private void assertOtherArguments(List<?> first, List<?> second) {
+        String shared = UUID.randomUUID().toString();
+        file("alice", shared, first);
+        assertRefused(() -> file("bob", shared, second), "other arguments");
+    }
+
+    private String file(String user, String idempotencyKey, List<?> items) {
+        become(user, null);
+        return tasks.prepare(() -> desk.file(items))
+                .idempotencyKey(idempotencyKey)
+                .submit()
+                .id();
     }
 
     @ParameterizedTest
