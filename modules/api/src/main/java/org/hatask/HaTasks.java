@@ -43,8 +43,9 @@ public interface HaTasks {
      * Prepares a submission. Nothing is stored until {@link TaskSubmission#submit()} or {@link #submitAll} is called. Method security
      * and method validation check the call here, and throw the same exceptions as for a call of the method.
      *
-     * <p>The task gets the user and the registered thread-local values of the current thread. The submitting thread adds only those that
-     * are missing, and its trace. If that thread has another user or value, {@link TaskSubmission#submit()} refuses the task.
+     * <p>The task gets the user and the registered thread-local values that the current thread has when the lambda calls the task. The
+     * submitting thread adds only those that are missing, and its trace. If that thread has another user or value,
+     * {@link TaskSubmission#submit()} refuses the task.
      *
      * <p>The lambda runs once, on the current thread. The bean's proxy records the call of the task instead of executing the method, and
      * ignores {@link HaTask#offRole()}. A call on {@code this} does not reach the proxy, and runs as an ordinary method.
@@ -69,6 +70,7 @@ public interface HaTasks {
      * Submits several tasks in one operation, which is much faster than separate submissions. Either all tasks are stored or none.
      *
      * <p>Each task keeps the user and the values with which it was prepared, so one thread can prepare tasks for several tenants.
+     * A task that was prepared without a user or without a value gets that of the current thread.
      *
      * @param submissions results of {@link #prepare}, for any tasks; may be empty. If several have the same task name and idempotency
      *     key, only the first is stored

@@ -16,7 +16,8 @@ public interface TaskSubmission {
      *
      * <p>All users and tenants have the same keys, so include the tenant or the user. If the existing task belongs to another user, and
      * returns a value or has other arguments or registered values, the submission is refused. This check applies only to two logged-in
-     * users with different names.
+     * users with different names. An anonymous caller, a caller without a user and a caller of {@link #sharedIdempotencyKey} get the
+     * existing task and its result, whoever has submitted it.
      *
      * <p>The key is in use for as long as the task is stored, even if the task has failed or was cancelled. A finished task is kept
      * for its {@linkplain HaTask#retention retention}. To repeat the work, use another key or let an operator retry the task.
@@ -30,7 +31,8 @@ public interface TaskSubmission {
 
     /**
      * Sets a key like {@link #idempotencyKey}, and accepts the existing task even if it belongs to another user. That task keeps its own
-     * user and arguments, so use this only if every user may see its result. Of both methods, the last call applies.
+     * user and arguments. This also applies if that user has called {@link #idempotencyKey}, so use this method only if every user may
+     * see the result. Of both methods, the last call applies.
      *
      * @param key 1 to 200 characters
      * @return this submission
