@@ -1,6 +1,9 @@
 package org.hatask.internal.autoconfigure.store;
 
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.config.ConfigurationException;
 import org.hatask.internal.profile.ApplicationFiles;
@@ -13,13 +16,12 @@ import org.springframework.context.ConfigurableApplicationContext;
 record ForgottenProfileCheck(HaProperties properties, ApplicationContext context) {
 
     private static final String CONNECT_STRING = "ha.zookeeper.connect-string";
+    private static final String DATABASE_URL = "spring.datasource.url";
 
     void beforeDevelopmentServer() {
         if (applies()) {
             ensemble()
-                    .or(() -> files().findInInactiveProfile(
-                                    "ha.coordination.type",
-                                    type -> !type.isEmpty() && !type.equalsIgnoreCase("zookeeper")))
+                    .or(this::otherStore)
                     .ifPresent(setting -> refuse(setting, "start its own development ZooKeeper"));
         }
     }
@@ -28,16 +30,32 @@ record ForgottenProfileCheck(HaProperties properties, ApplicationContext context
     void beforeCoordinationIn(DatabaseAddress database) {
         if (database.isEmbedded() && applies()) {
             ensemble()
-                    .or(() -> files().findInInactiveProfile(
-                                    "spring.datasource.url",
-                                    url -> !url.isEmpty()
-                                            && !DatabaseAddress.of(url).isEmbedded()))
+                    .or(() -> inactive(DATABASE_URL, url -> !url.isEmpty() && !isEmbedded(url))
+                            .findFirst())
                     .ifPresent(setting -> refuse(setting, "use its own embedded database " + database.text()));
         }
     }
 
     private Optional<ProfileSetting> ensemble() {
-        return files().findInInactiveProfile(CONNECT_STRING, servers -> !servers.isEmpty());
+        return inactive(CONNECT_STRING, servers -> !servers.isEmpty()).findFirst();
+    }
+
+    /** Leaves out a profile that elects in an embedded database, because that profile is for one machine, too. */
+    private Optional<ProfileSetting> otherStore() {
+        List<String> embedded = inactive(DATABASE_URL, ForgottenProfileCheck::isEmbedded)
+                .map(ProfileSetting::profile)
+                .toList();
+        return inactive("ha.coordination.type", type -> !type.isEmpty() && !type.equalsIgnoreCase("zookeeper"))
+                .filter(setting -> !embedded.contains(setting.profile()))
+                .findFirst();
+    }
+
+    private static boolean isEmbedded(String url) {
+        return DatabaseAddress.of(url).isEmbedded();
+    }
+
+    private Stream<ProfileSetting> inactive(String property, Predicate<String> accepts) {
+        return files().findInInactiveProfiles(property, accepts).stream();
     }
 
     private boolean applies() {

@@ -59,6 +59,30 @@ class ForgottenProfileTest {
         assertThat(directory.resolve("data")).doesNotExist();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "application-prod.properties, classpath:config/store.properties, config/store.properties",
+        "config/application-prod.properties, 'configserver:,optional:absent.yml,store.properties', config/store.properties",
+        "application.properties, optional:classpath:/store.properties, store-prod.properties"
+    })
+    void theStoreOfAnInactiveProfileMayBeInAnImportedFile(String file, String imports, String imported)
+            throws Exception {
+        String importsItself = "\nspring.config.import=classpath:" + imported;
+        Map<String, String> files =
+                Map.of(file, "spring.config.import=" + imports, "store.properties", "", imported, JDBC + importsItself);
+
+        node(jar("shop.jar", files)).run(ForgottenProfileTest::assertRefused);
+    }
+
+    @Test
+    void aProfileWithAnEmbeddedDatabaseIsNoStoreForSeveralMachines() throws Exception {
+        String dev = "application-dev.properties";
+        String embedded = "ha.coordination.type=jdbc\nspring.datasource.url=jdbc:h2:mem:dev";
+
+        node(jar("first.jar", dev, embedded)).run(context -> assertThat(context).hasNotFailed());
+        node(jar("later.jar", Map.of(dev, embedded, PROD, JDBC))).run(ForgottenProfileTest::assertRefused);
+    }
+
     @Test
     void unpackedClassesStartOnlyInAProject() throws Exception {
         Path classes = directory.resolve("shop/target/classes");
@@ -156,12 +180,18 @@ class ForgottenProfileTest {
     }
 
     private Path jar(String name, String file, String content) throws IOException {
+        return jar(name, Map.of(file, content));
+    }
+
+    private Path jar(String name, Map<String, String> files) throws IOException {
         Path jar = directory.resolve(name);
         try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar))) {
-            for (var entry : Map.of("config/", new byte[0], MAIN, mainClass(), file, content.getBytes(UTF_8))
-                    .entrySet()) {
-                out.putNextEntry(new JarEntry(entry.getKey()));
-                out.write(entry.getValue());
+            out.putNextEntry(new JarEntry("config/"));
+            out.putNextEntry(new JarEntry(MAIN));
+            out.write(mainClass());
+            for (var file : files.entrySet()) {
+                out.putNextEntry(new JarEntry(file.getKey()));
+                out.write(file.getValue().getBytes(UTF_8));
             }
         }
         return jar;

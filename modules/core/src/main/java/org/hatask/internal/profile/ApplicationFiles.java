@@ -3,11 +3,12 @@ package org.hatask.internal.profile;
 import java.io.File;
 import java.io.IOException;
 import java.net.URL;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -54,7 +55,8 @@ public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environmen
      */
     public record ProfileSetting(String property, String profile, String file) {}
 
-    private record Document(String file, List<String> profilesOfFile, List<String> ownProfiles) {}
+    /** @param conditions the profiles of the importing documents, of the file name and of the document. One of each list must be active */
+    private record Document(String file, List<List<String>> conditions, Binder values) {}
 
     /** Returns false if the main class is in a build directory, as in an IDE. An image may hold unpacked classes, but has no build file. */
     public boolean isPackaged() {
@@ -71,19 +73,20 @@ public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environmen
     }
 
     /**
-     * Finds an inactive profile that sets the property.
+     * Finds the inactive profiles that set the property.
      *
      * @param accepts tests the value, in which a placeholder may remain unresolved
      */
-    public Optional<ProfileSetting> findInInactiveProfile(String property, Predicate<String> accepts) {
+    public List<ProfileSetting> findInInactiveProfiles(String property, Predicate<String> accepts) {
+        List<ProfileSetting> found = new ArrayList<>();
         for (Document document : documentsThatSet(property, accepts)) {
-            for (List<String> profiles : List.of(document.profilesOfFile(), document.ownProfiles())) {
-                if (!profiles.isEmpty() && !environment.acceptsProfiles(Profiles.of(profiles.toArray(String[]::new)))) {
-                    return Optional.of(new ProfileSetting(property, String.join(" | ", profiles), document.file()));
-                }
-            }
+            document.conditions().stream()
+                    .filter(profiles -> !environment.acceptsProfiles(Profiles.of(profiles.toArray(String[]::new))))
+                    .findFirst()
+                    .ifPresent(profiles ->
+                            found.add(new ProfileSetting(property, String.join(" | ", profiles), document.file())));
         }
-        return Optional.empty();
+        return found;
     }
 
     /** Returns whether a file sets the property, even if its profile is inactive or another source overrides the value. */
@@ -94,16 +97,48 @@ public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environmen
     private List<Document> documentsThatSet(String property, Predicate<String> accepts) {
         List<Document> found = new ArrayList<>();
         for (String name : list(Binder.get(environment), "spring.config.name", "application")) {
-            for (Resource file : configurationFiles(name)) {
-                String fileName = String.valueOf(file.getFilename());
-                String suffix = StringUtils.stripFilenameExtension(fileName).substring(name.length());
-                List<String> ofFile = suffix.isEmpty() ? List.of() : List.of(suffix.substring(1));
-                for (PropertySource<?> document : documents(file)) {
-                    Binder values = new Binder(ConfigurationPropertySources.from(document));
-                    String value = values.bind(property, String.class).orElse(null);
-                    if (value != null
-                            && accepts.test(environment.resolvePlaceholders(value).strip())) {
-                        found.add(new Document(fileName, ofFile, list(values, "spring.config.activate.on-profile")));
+            for (Resource file : configurationFiles(directories(name), name)) {
+                found.addAll(withImports(file, name, List.of(), Set.of()));
+            }
+        }
+        found.removeIf(document -> {
+            String value = document.values().bind(property, String.class).orElse(null);
+            return value == null
+                    || !accepts.test(environment.resolvePlaceholders(value).strip());
+        });
+        return found;
+    }
+
+    /**
+     * Returns the documents of a file, and those of the files that it imports.
+     *
+     * @param name the file's name without its profile and extension
+     * @param importers the files that lead to this one, at which a cycle ends
+     */
+    private List<Document> withImports(
+            Resource file, String name, List<List<String>> inherited, Set<Resource> importers) {
+        Set<Resource> path = new HashSet<>(importers);
+        if (!path.add(file)) {
+            return List.of();
+        }
+        String fileName = String.valueOf(file.getFilename());
+        String suffix = StringUtils.stripFilenameExtension(fileName).substring(name.length());
+        List<Document> found = new ArrayList<>();
+        for (PropertySource<?> source : documents(file)) {
+            Binder values = new Binder(ConfigurationPropertySources.from(source));
+            List<List<String>> conditions = new ArrayList<>(inherited);
+            conditions.add(suffix.isEmpty() ? List.of() : List.of(suffix.substring(1)));
+            conditions.add(list(values, "spring.config.activate.on-profile"));
+            conditions.removeIf(List::isEmpty);
+            found.add(new Document(fileName, conditions, values));
+            for (String location : list(values, "spring.config.import")) {
+                String url = importedUrl(file, location);
+                if (url != null) {
+                    String importedName = StringUtils.stripFilenameExtension(url.substring(url.lastIndexOf('/') + 1));
+                    for (Resource imported : configurationFiles(Set.of(directoryOf(url)), importedName)) {
+                        if (url.endsWith("." + StringUtils.getFilenameExtension(imported.getFilename()))) {
+                            found.addAll(withImports(imported, importedName, conditions, path));
+                        }
                     }
                 }
             }
@@ -111,9 +146,37 @@ public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environmen
         return found;
     }
 
-    private List<Resource> configurationFiles(String name) {
+    /** Returns null if the location is no file, such as a configuration server. */
+    private @Nullable String importedUrl(Resource importer, String location) {
+        String path = environment.resolvePlaceholders(location).strip().replaceFirst("^optional:", "");
+        try {
+            if (path.startsWith(ResourceUtils.CLASSPATH_URL_PREFIX)) {
+                return new DefaultResourceLoader(classLoader())
+                        .getResource(path)
+                        .getURL()
+                        .toString();
+            }
+            if (path.startsWith(ResourceUtils.FILE_URL_PREFIX) || path.startsWith("/")) {
+                Path file = Path.of(path.replaceFirst("^file:", ""));
+                return file.toAbsolutePath().normalize().toUri().toString();
+            }
+            return path.contains(":")
+                    ? null
+                    : StringUtils.cleanPath(importer.createRelative(path).getURL().toString());
+        } catch (IOException | IllegalArgumentException e) {
+            log.debug("Cannot find {}, which {} imports", location, importer, e);
+            return null;
+        }
+    }
+
+    private static String directoryOf(String path) {
+        return path.substring(0, path.lastIndexOf('/') + 1);
+    }
+
+    /** Returns the files of that name, also those with the suffix of a profile. */
+    private List<Resource> configurationFiles(Set<String> directories, String name) {
         List<Resource> files = new ArrayList<>();
-        for (String directory : directories(name)) {
+        for (String directory : directories) {
             try {
                 files.addAll(filesIn(directory, name));
             } catch (IOException | IllegalArgumentException e) {
@@ -159,7 +222,7 @@ public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environmen
         Set<String> directories = new LinkedHashSet<>();
         for (String location : String.join(";", locations).split(";", -1)) {
             String path = location.strip().replaceFirst("^optional:", "");
-            String directory = path.substring(0, path.lastIndexOf('/') + 1);
+            String directory = directoryOf(path);
             if (path.startsWith(ResourceUtils.CLASSPATH_URL_PREFIX)) {
                 roots.forEach(root -> directories.add(root + directory.replaceFirst("^classpath:/?", "")));
             } else {
@@ -177,7 +240,7 @@ public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environmen
         for (String extension : List.of(".properties", ".yml", ".yaml")) {
             Stream.ofNullable(classLoader().getResource(name + extension))
                     .map(URL::toString)
-                    .forEach(file -> roots.add(file.substring(0, file.lastIndexOf('/') + 1)));
+                    .forEach(file -> roots.add(directoryOf(file)));
         }
         return roots;
     }
