@@ -14,12 +14,16 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.proxy.TestSupport;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.Lifecycle;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 
 /**
  * Reads and validates the declarations of the {@code @MasterOnly} beans, after the singletons have been created.
@@ -31,6 +35,8 @@ public record ComponentScanner(
         ComponentPostProcessor processor,
         Supplier<TaskRegistry> tasks,
         @Nullable Map<String, Integer> partitions) {
+
+    private static final Logger log = LoggerFactory.getLogger(ComponentScanner.class);
 
     /** Returns the names of all beans that are neither abstract nor the proxy of a scoped bean. */
     static List<String> candidates(ConfigurableListableBeanFactory beans) {
@@ -63,11 +69,23 @@ public record ComponentScanner(
                 Object singleton = beans.getSingleton(name);
                 if (type != null && (singleton == null || !TestSupport.isMock(singleton))) {
                     new IdleBeanCheck(beans, name, type).run();
+                    warnIfSchedulingIsOff(name, type);
                 }
             }
         }
         processor.onScanned(found);
         return found;
+    }
+
+    /** Only warns, because tests and profiles switch scheduling off on purpose. */
+    private void warnIfSchedulingIsOff(String name, Class<?> type) {
+        if (beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length == 0
+                && MasterOnlyValidator.annotations(type).anyMatch(found -> Scheduled.class.equals(found.getType()))) {
+            log.warn(
+                    "The @MasterOnly bean '{}' has @Scheduled, but scheduling is not enabled, so this node does not run"
+                            + " its schedules. Add @EnableScheduling to the application",
+                    ComponentPostProcessor.publicName(name));
+        }
     }
 
     /** Returns the class behind any proxy, or the declared type of a bean that does not exist yet. */

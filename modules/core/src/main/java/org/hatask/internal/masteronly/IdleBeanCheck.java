@@ -17,16 +17,18 @@ import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.Lifecycle;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -39,9 +41,6 @@ record IdleBeanCheck(ConfigurableListableBeanFactory beans, String name, Class<?
 
     private static final List<String> INIT_ANNOTATIONS =
             List.of("jakarta.annotation.PostConstruct", "javax.annotation.PostConstruct");
-
-    private static final List<String> WORK_ANNOTATIONS =
-            List.of(Scheduled.class.getName(), EventListener.class.getName());
 
     private static final Set<String> FUNCTIONS = Set.of(
             Consumer.class.getName(),
@@ -91,8 +90,8 @@ record IdleBeanCheck(ConfigurableListableBeanFactory beans, String name, Class<?
         }
         throw hasInitMethod()
                 ? invalid(
-                        "has an init method, such as @PostConstruct, and no lifecycle, schedule or listener. The init method and the"
-                                + " work that it starts would run on every node",
+                        "has an init method, such as @PostConstruct, and no lifecycle, schedule or listener that runs before"
+                                + " the shutdown. The init method and the work that it starts would run on every node",
                         MasterOnlyValidator.LIFECYCLE_REMEDY + COLD_REMEDY)
                 : invalid(
                         "has no lifecycle, schedule or supported listener, so its methods would run on every node that calls them",
@@ -102,9 +101,19 @@ record IdleBeanCheck(ConfigurableListableBeanFactory beans, String name, Class<?
 
     private boolean hasWork() {
         return Lifecycle.class.isAssignableFrom(type)
-                || ApplicationListener.class.isAssignableFrom(type)
-                || hasAnnotation(WORK_ANNOTATIONS)
+                || hasAnnotation(List.of(Scheduled.class.getName()))
+                || hasEventListener()
                 || MasterOnlyValidator.listenerAnnotations(type).findAny().isPresent();
+    }
+
+    /** Beside an init method, a listener for the shutdown does not count, because it ends the work that the init method has started. */
+    private boolean hasEventListener() {
+        return Stream.of(ReflectionUtils.getAllDeclaredMethods(type))
+                .filter(method -> !method.isBridge())
+                .filter(method -> ComponentPostProcessor.isListener(method, type)
+                        || AnnotatedElementUtils.hasAnnotation(method, EventListener.class))
+                .flatMap(method -> MasterOnlyValidator.eventsOf(method).stream())
+                .anyMatch(event -> event != ContextClosedEvent.class || !hasInitMethod());
     }
 
     private boolean hasInitMethod() {

@@ -4,6 +4,7 @@ import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -203,10 +204,7 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                         "its listener " + method.getName() + " cannot be intercepted",
                         "Make the method and its class neither final nor private.");
             }
-            EventListener listener = AnnotatedElementUtils.findMergedAnnotation(method, EventListener.class);
-            for (Class<?> event : listener == null || listener.classes().length == 0
-                    ? method.getParameterTypes()
-                    : listener.classes()) {
+            for (Class<?> event : eventsOf(method)) {
                 if (EVENTS_OUTSIDE_OF_A_RUN.contains(event.getName())) {
                     throw invalid(
                             name,
@@ -217,6 +215,14 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                 }
             }
         }
+    }
+
+    static List<Class<?>> eventsOf(Method listener) {
+        EventListener annotation = AnnotatedElementUtils.findMergedAnnotation(listener, EventListener.class);
+        return List.of(
+                annotation == null || annotation.classes().length == 0
+                        ? listener.getParameterTypes()
+                        : annotation.classes());
     }
 
     private static void checkScope(String name, Class<?> type, BeanDefinition definition) {

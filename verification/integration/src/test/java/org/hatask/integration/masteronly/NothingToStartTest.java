@@ -26,10 +26,12 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.ContextConsumer;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -90,7 +92,22 @@ class NothingToStartTest {
         public void poll() {}
     }
 
-    static class WithListener extends Poller {
+    static class StopsAtShutdown extends Poller {
+        @EventListener(ContextClosedEvent.class)
+        public void end() {}
+    }
+
+    static class ShutdownListener extends Poller implements ApplicationListener<ContextClosedEvent> {
+        @Override
+        public void onApplicationEvent(ContextClosedEvent event) {}
+    }
+
+    static class ReportsAtShutdown extends Plain {
+        @EventListener
+        public void report(ContextClosedEvent event) {}
+    }
+
+    static class WithListener extends StopsAtShutdown {
         @EventListener
         public void on(String event) {}
     }
@@ -107,7 +124,15 @@ class NothingToStartTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {Declared.class, Initializing.class, AfterSingletons.class, WithTask.class})
+    @ValueSource(
+            classes = {
+                Declared.class,
+                Initializing.class,
+                AfterSingletons.class,
+                WithTask.class,
+                StopsAtShutdown.class,
+                ShutdownListener.class
+            })
     void aBeanWithAnInitMethodAndNothingForTheMasterToStartIsRefused(Class<?> type) {
         node.withUserConfiguration(type).run(refused("has an init method", "every node", "Implement SmartLifecycle"));
     }
@@ -127,6 +152,7 @@ class NothingToStartTest {
     void aBeanWithWorkForTheMasterOrOnlyWithTasksStarts() {
         node.withBean(WithSchedules.class)
                 .withBean(WithListener.class)
+                .withBean(ReportsAtShutdown.class)
                 .withBean(WithLifecycle.class)
                 .withBean(OnlyTasks.class)
                 .withUserConfiguration(BehindAnInterface.class)
@@ -258,6 +284,20 @@ class NothingToStartTest {
 
     @EnableScheduling
     static class Scheduling {}
+
+    @Test
+    void theLogSaysIfSchedulingIsNotEnabled(CapturedOutput output) {
+        node.withUserConfiguration(Scheduling.class)
+                .withBean("enabled", WithSchedules.class)
+                .run(context -> assertThat(context).hasNotFailed());
+        node.withBean("forgotten", WithSchedules.class)
+                .withBean("unscheduled", WithListener.class)
+                .run(context -> assertThat(context).hasNotFailed());
+
+        assertThat(output)
+                .containsPattern("WARN.*'forgotten' has @Scheduled.*Add @EnableScheduling")
+                .doesNotContain("'enabled' has @Scheduled", "'unscheduled' has @Scheduled");
+    }
 
     @Test
     void aBeanWithoutAutoStartupRunsOnlyItsSchedulesAndListenersAndTheLogSaysSo(CapturedOutput output) {
