@@ -184,10 +184,40 @@ public final class TaskDefinitionFactory {
                         method,
                         task.where() + " was not called. The @HaTask of its class " + requirement
                                 + ", but applies only to public methods, so this method would run at once on the caller's node."
-                                + " Make the method public, or move it to a bean without @HaTask.");
+                                + " For an ordinary method, such as a getter, move @HaTask from the class to its tasks."
+                                + " If the method is meant as a task, make it public.");
             }
         }
         return refused;
+    }
+
+    /** Refuses a schedule that Spring would run on every node, although the {@code @HaTask} of its class excludes some nodes. */
+    public void refuseNonPublicSchedules(String beanName, Class<?> anyClass) {
+        Class<?> beanClass = ClassUtils.getUserClass(anyClass);
+        HaTask annotation = AnnotatedElementUtils.getMergedAnnotation(beanClass, HaTask.class);
+        if (annotation == null) {
+            return;
+        }
+        for (Method method : ReflectionUtils.getUniqueDeclaredMethods(beanClass)) {
+            if (Modifier.isPublic(method.getModifiers())
+                    || Modifier.isStatic(method.getModifiers())
+                    || !AnnotatedElementUtils.isAnnotated(method.getDeclaringClass(), HaTask.class)
+                    || AnnotatedElementUtils.hasAnnotation(method, HaTask.class)
+                    || isContainerCallback(method)) {
+                continue;
+            }
+            TaskMethod task = taskMethod(beanName, beanClass, method, new FoundAnnotation(annotation, false));
+            if (task.scheduled() && task.excludesNodes()) {
+                throw task.invalid(
+                        "has @Scheduled and would run on every node, because the @HaTask of its class applies only to"
+                                + " public methods.",
+                        "Make the method public. If it should run on every node, move @HaTask from the class to its tasks.");
+            }
+        }
+    }
+
+    private static boolean isContainerCallback(Method method) {
+        return CONTAINER_CALLBACKS.stream().anyMatch(name -> AnnotatedElementUtils.isAnnotated(method, name));
     }
 
     private static boolean lacksOnlyPublic(Method method) {
@@ -301,7 +331,7 @@ public final class TaskDefinitionFactory {
                 && !ReflectionUtils.isObjectMethod(method)
                 && !KotlinFunctions.isPropertyAccessor(method)
                 && !isFrameworkType(method.getDeclaringClass())
-                && CONTAINER_CALLBACKS.stream().noneMatch(name -> AnnotatedElementUtils.isAnnotated(method, name))
+                && !isContainerCallback(method)
                 && Arrays.stream(ClassUtils.getAllInterfacesForClass(method.getDeclaringClass()))
                         .filter(TaskDefinitionFactory::isFrameworkType)
                         .noneMatch(type -> ClassUtils.hasMethod(type, method));

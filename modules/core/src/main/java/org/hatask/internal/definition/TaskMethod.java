@@ -70,6 +70,12 @@ record TaskMethod(
         return Placement.requires(this).isEmpty() ? null : "requires labels";
     }
 
+    /** Returns whether the declared role or labels keep the task from some nodes. */
+    boolean excludesNodes() {
+        return (declaredRole() != Role.ANY && declaredRole() != Role.ALL)
+                || !Placement.requires(this).isEmpty();
+    }
+
     /** Returns the strategy that is set for this task alone, and so neither by a type's annotation nor by the default. */
     Balance ownBalance() {
         return requireNonNullElse(override.balance(), isAnnotatedItself ? annotation.balance() : Balance.DEFAULT);

@@ -93,6 +93,10 @@ public final class HaTaskBeanPostProcessor extends ProxyingPostProcessor {
         definitions.get().checkCallsOnThis(beanName, type, masterOnly);
     }
 
+    void refuseNonPublicSchedules(String beanName, Class<?> type) {
+        definitions.get().refuseNonPublicSchedules(beanName, type);
+    }
+
     /** Returns whether the type has tasks. The result is cached, because scanning all methods of all beans is slow. */
     boolean hasTasks(Class<?> type) {
         return hasTasks.computeIfAbsent(type, TaskDefinitionFactory::hasTasks);

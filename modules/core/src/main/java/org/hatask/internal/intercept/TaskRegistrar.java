@@ -122,6 +122,9 @@ public final class TaskRegistrar {
                 Collection<TaskDefinition> tasks =
                         processor.definitionsWithTimings(beanName, type).values();
                 checkProxied(beanName, bean, tasks);
+                if (masterOnly == null) {
+                    processor.refuseNonPublicSchedules(beanName, type);
+                }
                 processor.checkCallsOnThis(beanName, type, masterOnly);
                 warnings.check(type, tasks);
                 tasks.forEach(task -> add(byName, task));

@@ -3,8 +3,10 @@ package org.hatask.integration.intercept;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import jakarta.annotation.PostConstruct;
 import org.hatask.HaException;
 import org.hatask.HaTask;
+import org.hatask.MasterOnly;
 import org.hatask.Role;
 import org.hatask.integration.EngineAlone;
 import org.junit.jupiter.api.Test;
@@ -13,6 +15,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.event.EventListener;
+import org.springframework.scheduling.annotation.Scheduled;
 
 /** Tests that a call which would bypass {@code @HaTask} is refused. */
 class BypassedTasksTest {
@@ -82,7 +85,7 @@ class BypassedTasksTest {
             Ledger ledger = context.getBean(Ledger.class);
             assertThatThrownBy(ledger::book)
                     .isInstanceOf(HaException.class)
-                    .hasMessageContainingAll("Ledger.book()", "has the role MASTER", "Make the method public");
+                    .hasMessageContainingAll("Ledger.book()", "has the role MASTER", "from the class to its tasks");
             assertThatThrownBy(ledger::audit).isInstanceOf(HaException.class);
 
             assertThat(ledger.settle()).isEqualTo("booked");
@@ -92,6 +95,60 @@ class BypassedTasksTest {
             context.publishEvent(event);
             assertThat(event).hasToString("received");
         });
+    }
+
+    @HaTask(role = Role.MASTER)
+    static class Fees {
+        public void refund() {}
+
+        @Scheduled(cron = "@daily")
+        void charge() {}
+    }
+
+    @Test
+    void aScheduleOfAMasterClassThatIsNotPublicStopsTheStartup() {
+        node.withBean(Fees.class)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContainingAll("Fees.charge()", "every node", "Make the method public"));
+    }
+
+    @MasterOnly
+    static class FeesOnTheMaster extends Fees {}
+
+    static class Cache {
+        @Scheduled(cron = "@daily")
+        void evict() {}
+    }
+
+    @HaTask(role = Role.MASTER)
+    static class Rates extends Cache {
+        @Scheduled(cron = "@daily")
+        public void publish() {}
+
+        @HaTask(role = Role.MASTER)
+        @Scheduled(cron = "@daily")
+        void fetch() {}
+
+        @PostConstruct
+        @Scheduled(cron = "@daily")
+        void load() {}
+    }
+
+    @HaTask(role = Role.ALL)
+    static class Buffers {
+        public void clear() {}
+
+        @Scheduled(cron = "@daily")
+        void flush() {}
+    }
+
+    @Test
+    void schedulesThatRunWhereTheyAreDeclaredToRunNeedNotBePublic() {
+        node.withBean(FeesOnTheMaster.class)
+                .withBean(Rates.class)
+                .withBean(Buffers.class)
+                .run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test
