@@ -123,7 +123,7 @@ final class BacklogCheck implements Check {
         Finding finding = warning(
                         Runbook.DURABLE_TASKS_WITHOUT_NODE,
                         "Node " + self + " cannot read the " + item + ". " + work.why(),
-                        "Keep a node of the other version until a version with a migration runs. You can also "
+                        "Keep a node of the other version until a new version can read the value. You can also "
                                 + (isTask ? "cancel the task" : "put the schedule again"))
                 .causedBy(Cause.UNREADABLE)
                 .about(
