@@ -1,5 +1,6 @@
 package org.hatask.internal.codec;
 
+import java.lang.reflect.Modifier;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import org.hatask.internal.codec.format.JdkClasses;
 import org.hatask.internal.codec.format.Shape;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
+import org.hatask.internal.codec.hooks.HookedShape;
 import org.hatask.internal.codec.jdk.JdkType;
 import org.hatask.internal.codec.jdk.JdkTypes;
 import org.hatask.internal.codec.kotlin.KotlinTypes;
@@ -194,10 +196,16 @@ final class AllowedClasses implements ClassRules {
         };
         if (!allowed) {
             ValueCodecException problem = restricted || !covers(declared, actual) ? null : findProblem(actual);
-            throw problem == null
-                    ? notAllowed(actual.getName())
-                    : new ValueCodecException(
-                            "cannot be serialized, because " + problem.getMessage() + "; make that field transient");
+            if (problem != null) {
+                throw new ValueCodecException("cannot be serialized, because " + problem.getMessage()
+                        + HookedShape.REMEDY + ". In a class of your own, you can make that field transient");
+            }
+            // Such a class is usually a view, whose fields hold a function or the collection behind the view.
+            if (JdkClasses.standardClass(actual) != null && !Modifier.isPublic(actual.getModifiers())) {
+                throw new ValueCodecException("has the class " + actual.getName() + ", which is not allowed because it"
+                        + " is internal to a library; copy its content to a JDK collection, such as an ArrayList or a HashMap");
+            }
+            throw notAllowed(actual.getName());
         }
     }
 

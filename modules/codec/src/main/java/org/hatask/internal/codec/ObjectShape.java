@@ -25,6 +25,7 @@ import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.hatask.internal.codec.initial.InitialValues;
 import org.hatask.internal.codec.jdk.ContainerShape;
+import org.hatask.internal.codec.jdk.InheritedContent;
 import org.hatask.internal.codec.jdk.JdkTypes;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,8 @@ final class ObjectShape extends Shape {
     private final SerializationConstructor constructor;
     /** Serializes the content if the class extends a JDK collection or map; otherwise null. */
     private final @Nullable ContainerShape inheritedContainer;
+    /** Adds that content to a copy; null if there is no such content. */
+    private final @Nullable InheritedContent inheritedContent;
     /** Serializes the source if the class is an event; otherwise null. */
     private final @Nullable EventSource eventSource;
 
@@ -65,6 +68,7 @@ final class ObjectShape extends Shape {
         this.eventSource = isEvent ? new EventSource(type.raw(), shapes) : null;
         this.inheritedContainer =
                 isEvent || STATELESS_SUPERCLASSES.contains(ancestor.raw()) ? null : containerShapeOf(ancestor, shapes);
+        this.inheritedContent = inheritedContainer == null ? null : new InheritedContent(type.raw());
         Class<?> constructed = Stream.<Class<?>>iterate(type.raw(), Objects::nonNull, Class::getSuperclass)
                 .filter(each -> ACTIVE_RECORDS.contains(each.getName()))
                 .findFirst()
@@ -100,6 +104,7 @@ final class ObjectShape extends Shape {
             MyBatisProxies.load(value, fields);
         }
         if (inheritedContainer != null) {
+            out.requestTrialRead();
             out.json().writeFieldName(ITEMS);
             inheritedContainer.write(out, value);
         }
@@ -111,11 +116,12 @@ final class ObjectShape extends Shape {
 
     @Override
     public Object read(StateReader in, int number) throws IOException {
-        Object object = constructor.newInstance();
+        Object constant = fields.isEmpty() ? MarkerConstant.of(type()).orElse(null) : null;
+        Object object = constant != null ? constant : constructor.newInstance();
         in.openObject(number, object);
         if (inheritedContainer != null && ITEMS.equals(in.json().currentName())) {
             in.json().nextToken();
-            inheritedContainer.read(in, number, object);
+            inheritedContainer.readInherited(in, number, object, Objects.requireNonNull(inheritedContent));
             in.json().nextToken();
         }
         if (eventSource != null && EventSource.MEMBER.equals(in.json().currentName())) {

@@ -173,13 +173,13 @@ public final class StateField {
         int expected = 0;
         BitSet missing = new BitSet();
         missing.set(0, fields.size());
-        boolean hasSkippedValue = false;
+        String skippedName = null;
         for (JsonToken token = json.currentToken(); token != JsonToken.END_OBJECT; token = json.nextToken()) {
             int index = find(fields, json.currentName(), expected);
             json.nextToken();
             if (index < 0) {
                 if (!json.hasToken(JsonToken.VALUE_NULL)) {
-                    hasSkippedValue = true;
+                    skippedName = json.currentName();
                     in.recordUnknown(owner);
                 }
                 in.skip();
@@ -196,8 +196,9 @@ public final class StateField {
                 continue;
             }
             in.recordMissing(fields.get(i).name());
-            if (hasSkippedValue) {
-                throw new ValueCodecException("is missing, while the data has a field that the class lacks")
+            if (skippedName != null) {
+                throw new ValueCodecException("is missing, while the data has " + UnknownField.describe(skippedName)
+                                + " that the class lacks")
                         .prependPath(fields.get(i).name());
             }
         }

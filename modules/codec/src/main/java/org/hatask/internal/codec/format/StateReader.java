@@ -215,6 +215,14 @@ public final class StateReader {
                 incomplete ? completions.computeIfAbsent(awaited, number -> new ForwardReference()) : null);
     }
 
+    /** Returns items that also wait for all fields of the open object that holds them. */
+    public Items afterFieldsOf(int number, Items items) {
+        // An object that is awaited already is this one or an outer one.
+        return items.awaited() != null
+                ? items
+                : new Items(items.parts(), completions.computeIfAbsent(number, open -> new ForwardReference()));
+    }
+
     /** Reads the value that starts at the current token. The result may be a {@link ForwardReference}. */
     public @Nullable Object readValue(ValuePosition position) throws IOException {
         JsonToken token = json.currentToken();

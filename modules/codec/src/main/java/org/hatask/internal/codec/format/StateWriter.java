@@ -223,6 +223,9 @@ public class StateWriter {
         } else if (substitute != null) {
             shape = replaceLibraryContainer(position, shape);
         }
+        if (shape.needsTypeName() && value instanceof Map<?, ?> map) {
+            shape = CaseInsensitiveMaps.select(position, shape, map);
+        }
         if (shape.hasIdentity() || shape.hasMembers()) {
             rejectBean(value);
         }

@@ -25,10 +25,13 @@ public record UnknownField(Class<?> owner, String name, int structure, boolean i
     public static final class RefusedException extends ValueCodecException {
 
         public RefusedException(UnknownField field) {
-            // The name is untrusted input, and could forge a log line.
-            super((field.name().matches("[\\p{L}\\p{N}_$.]{1,100}") ? "the field " + field.name() : "a field")
-                    + " is not declared in " + field.owner().getName() + " and would be lost");
+            super(describe(field.name()) + " is not declared in " + field.owner().getName() + " and would be lost");
         }
+    }
+
+    /** Names a field in a message. The name is untrusted input, and is left out if it could forge a log line. */
+    static String describe(String name) {
+        return name.matches("[\\p{L}\\p{N}_$.]{1,100}") ? "the field " + name : "a field";
     }
 
     /** Returns whether the text of a scalar stands for zero, false or nothing. */

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Properties;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -76,6 +77,11 @@ public final class ContainerShape extends Shape {
 
     @Override
     public void write(StateWriter out, Object value) throws IOException {
+        if (value instanceof Properties properties
+                && !properties.stringPropertyNames().stream().allMatch(properties::containsKey)) {
+            throw new ValueCodecException("is a Properties object whose defaults would be lost; copy all its"
+                    + " stringPropertyNames() to one without defaults");
+        }
         if (DecodingBudget.hashesOrComparesKeys(value)) {
             Collection<?> keys = value instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) value;
             out.addReadCost(budget -> budget.chargeAllKeys(value, keys.toArray()));
@@ -117,39 +123,44 @@ public final class ContainerShape extends Shape {
 
     @Override
     public Object read(StateReader in, int number) throws IOException {
-        return read(in, number, null);
-    }
-
-    /**
-     * Reads the content into {@code target}, or into a new container if {@code target} is null. A target is an instance
-     * of an application class that extends the container class.
-     */
-    @SuppressWarnings("unchecked")
-    public Object read(StateReader in, int number, @Nullable Object target) throws IOException {
-        in.startArray(type().getName());
-        Comparator<Object> order = null;
-        if (isSorted) {
-            in.json().nextToken();
-            order = (Comparator<Object>) in.readValue(comparatorPosition);
-            // An exception of any library passes the class check, so its code must not run as a comparator.
-            if (order instanceof Throwable) {
-                throw in.typeMismatch("comparator");
-            }
-        }
-        if (target != null && order != null) {
-            throw new ValueCodecException(
-                    "is a subclass of a sorted collection or map and has a comparator, which is not supported");
-        }
-        Object container = target != null ? target : factory.apply(order);
-        if (target == null) {
-            in.register(number, container);
-        }
-        boolean comparesItems = isSorted || container instanceof Set || container instanceof Map;
+        Object container = factory.apply(readStart(in));
+        in.register(number, container);
+        boolean comparesItems = comparesItems(container);
         StateReader.Items items = in.readItems(comparesItems, positions);
-        if (comparesItems && target == null) {
+        if (comparesItems) {
             in.refillAfterHooks(() -> refill(in, container));
         }
         return in.fillWhenResolved(container, items, () -> fill(in, container, items.parts()));
+    }
+
+    /** Reads the content of an open object whose class extends the container class. It is added after the fields. */
+    public void readInherited(StateReader in, int number, Object target, InheritedContent content) throws IOException {
+        if (readStart(in) != null) {
+            throw new ValueCodecException("is a subclass of a sorted collection or map and has a comparator, which is"
+                    + " not supported; pass its content in a JDK collection");
+        }
+        StateReader.Items items = in.afterFieldsOf(number, in.readItems(comparesItems(target), positions));
+        in.fillWhenResolved(target, items, () -> content.fill(in, target, items.parts()));
+    }
+
+    private boolean comparesItems(Object container) {
+        return isSorted || container instanceof Set || container instanceof Map;
+    }
+
+    /** Reads the start of the array, and returns the comparator. */
+    @SuppressWarnings("unchecked")
+    private @Nullable Comparator<Object> readStart(StateReader in) throws IOException {
+        in.startArray(type().getName());
+        if (!isSorted) {
+            return null;
+        }
+        in.json().nextToken();
+        Comparator<Object> order = (Comparator<Object>) in.readValue(comparatorPosition);
+        // An exception of any library passes the class check, so its code must not run as a comparator.
+        if (order instanceof Throwable) {
+            throw in.typeMismatch("comparator");
+        }
+        return order;
     }
 
     private void refill(StateReader in, Object container) throws IOException {
@@ -184,10 +195,7 @@ public final class ContainerShape extends Shape {
         } catch (RuntimeException e) {
             throw in.typeMismatch(type().getName());
         }
-        // A subclass may drop entries on purpose.
-        if (container.getClass() == type()
-                && items.length
-                        > (container instanceof Map<?, ?> map ? 2 * map.size() : ((Collection<?>) container).size())) {
+        if (items.length > (container instanceof Map<?, ?> map ? 2 * map.size() : ((Collection<?>) container).size())) {
             throw new ValueCodecException("has equal elements or keys, of which all but one would be lost");
         }
     }

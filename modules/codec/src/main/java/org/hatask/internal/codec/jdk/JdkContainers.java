@@ -237,13 +237,17 @@ public final class JdkContainers {
 
     /**
      * Returns the shape of the case-insensitive maps that {@code JdbcTemplate} returns as rows. Copying the fields
-     * would lose the anonymous map behind the case-insensitive views.
+     * would lose the anonymous map behind the case-insensitive views. The shape also writes other maps that ignore the
+     * case of their keys.
      */
     private static Shape caseInsensitiveMapShape(Shapes shapes, DeclaredType declared) {
-        return new CompositeShape<LinkedCaseInsensitiveMap<?>>(
+        return new CompositeShape<Map<?, ?>>(
                 LinkedCaseInsensitiveMap.class.getName(),
                 LinkedCaseInsensitiveMap.class,
-                map -> new Object[] {map.getLocale(), new LinkedHashMap<>(map)},
+                map -> new Object[] {
+                    map instanceof LinkedCaseInsensitiveMap<?> own ? own.getLocale() : Locale.ROOT,
+                    new LinkedHashMap<>(map)
+                },
                 parts -> {
                     Map<String, Object> map = new LinkedCaseInsensitiveMap<>(JdkValues.<Locale>get(parts, 0));
                     map.putAll(JdkValues.get(parts, 1));
