@@ -219,7 +219,8 @@ class LostBehaviourTest {
         }
         assertThat(output.toString())
                 .containsOnlyOnce(
-                        "Task desk.browse is called while its caller holds a connection of the connection pool books.");
+                        "Task desk.browse is called while its caller holds a connection of the connection pool books.")
+                .doesNotContain("open-in-view");
     }
 
     @Test

@@ -13,6 +13,13 @@ final class HeldConnections {
 
     private HeldConnections() {}
 
+    /** Returns whether a transaction, and not only the session of open-in-view, has bound a connection. */
+    static boolean isBoundByTransaction() {
+        return TransactionSynchronizationManager.isActualTransactionActive()
+                || TransactionSynchronizationManager.getResourceMap().keySet().stream()
+                        .anyMatch(DataSource.class::isInstance);
+    }
+
     /** Returns the data source of one such connection, or null. */
     static @Nullable DataSource findPool() {
         for (Map.Entry<Object, Object> bound :

@@ -105,11 +105,13 @@ public final class TransactionCheck implements CallerCheck {
             log.warn(
                     "Task {} is called while its caller holds a connection of the connection pool {}. If the task needs a"
                             + " connection too, waiting callers can exhaust the pool, and their tasks then fail with the pool's"
-                            + " timeout. Call the task outside of transactions, also read-only ones. With JPA, set"
-                            + " spring.jpa.open-in-view=false. Otherwise the request also keeps its entities, and saving one of them"
-                            + " after the call silently undoes the task's changes to that entity",
+                            + " timeout. {}",
                     task,
-                    name == null ? pool.getClass().getName() : ReflectionUtils.invokeMethod(name, pool));
+                    name == null ? pool.getClass().getName() : ReflectionUtils.invokeMethod(name, pool),
+                    HeldConnections.isBoundByTransaction()
+                            ? "Call the task outside of transactions, also read-only ones"
+                            : "Set spring.jpa.open-in-view=false. Otherwise the request also keeps its entities, and saving one of"
+                                    + " them after the call silently undoes the task's changes to that entity");
         }
     }
 
