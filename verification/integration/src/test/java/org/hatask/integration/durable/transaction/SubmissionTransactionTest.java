@@ -298,6 +298,10 @@ class SubmissionTransactionTest {
                                     status.setRollbackOnly();
                                 })))
                         .only(Scene::canJoin),
+                notStored(
+                                "other data source commits inside a rollback",
+                                s -> s.rollBack(() -> s.other(status -> s.submit())))
+                        .only(Scene::canJoin),
 
                 // Submissions that cannot be stored
                 notStored("too large", s -> s.commit(() -> assertFails(s::submitTooLarge, "too large"))),
@@ -582,7 +586,7 @@ class SubmissionTransactionTest {
                     assertThat(end).as(name).succeedsWithin(TestNodes.TIMEOUT).isEqualTo("text");
                 } else if (canJoin() && !end.isDone() && setup != Setup.POOL) {
                     // After an unknown outcome the node polls for the task for some seconds. One setup waits for that.
-                    assertThat(name).containsAnyOf("failing commit", "broken connection");
+                    assertThat(name).containsAnyOf("failing commit", "broken connection", "source commits inside");
                 } else {
                     assertThat(end).as(name).succeedsWithin(TestNodes.TIMEOUT).isInstanceOf(HaException.class);
                 }
