@@ -32,6 +32,9 @@ interface DurableMode {
     @Nullable
     BatchStaging staging();
 
+    /** Throws if a submission of the current thread, which has no {@link #staging}, was meant as the child of a batch. */
+    default void refuseLostChild() {}
+
     /** Wakes a node for these tasks, unless they are delayed or paused. Called after the commit. */
     void onSubmitted(List<TaskRecord> tasks);
 

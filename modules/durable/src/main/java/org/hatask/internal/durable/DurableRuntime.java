@@ -250,6 +250,11 @@ class DurableRuntime implements DurableMode {
         return batches.parents().current();
     }
 
+    @Override
+    public void refuseLostChild() {
+        batches.parents().refuseLostChild();
+    }
+
     /** Also reopens the batch of the task. */
     @Override
     public Optional<TaskChange> restart(String taskId, UnaryOperator<TaskRecord> rule) {

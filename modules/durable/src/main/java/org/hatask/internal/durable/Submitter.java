@@ -98,7 +98,11 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
     /** Stores the tasks as children if the current thread is in a batch, and otherwise as ordinary tasks. */
     List<TaskRecord> submitOrStage(List<Submission> submissions) {
         BatchStaging staging = mode.get().staging();
-        return staging == null ? submit(submissions) : stage(staging, submissions);
+        if (staging != null) {
+            return stage(staging, submissions);
+        }
+        mode.get().refuseLostChild();
+        return submit(submissions);
     }
 
     List<TaskRecord> submit(List<Submission> submissions) {

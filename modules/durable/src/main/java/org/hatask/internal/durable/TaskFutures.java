@@ -27,6 +27,7 @@ record TaskFutures(
             submitter.submitOrStage(List.of(submission));
             return resultOfUnreleasedChild(submission.call().task().name());
         }
+        mode.get().refuseLostChild();
         String id = submitter.access().nextId();
         TransactionResult<@Nullable Object> result = new TransactionResult<>(
                 id, contexts.forFutureOf(submission.call().task()));

@@ -1,15 +1,18 @@
 package org.hatask.internal.durable.batch;
 
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ForkJoinTask;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
+import org.hatask.internal.definition.OwnLambdas;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -17,7 +20,9 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.worker.AttemptJournal;
 import org.hatask.internal.execute.Children;
 import org.hatask.internal.execute.Journal;
+import org.hatask.internal.execute.LostChildrenException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** Tracks the parents that stage children on this node. Thread-safe. */
 public final class BatchParents implements Children.Factory {
@@ -34,6 +39,11 @@ public final class BatchParents implements Children.Factory {
 
     /** The attempts in which such calls are running. */
     private final Map<BatchStaging, TaskContext> attemptsOfBlocks = new ConcurrentHashMap<>();
+
+    /** The tasks of the running parents. A call of {@link org.hatask.HaTasks#batch} has none. */
+    private final Map<BatchStaging, TaskDefinition> parentTasks = new ConcurrentHashMap<>();
+
+    private final Map<Method, OwnLambdas> lambdas = new ConcurrentHashMap<>();
 
     /**
      * @param callerContext captures the context to store with a task of the given name
@@ -54,6 +64,12 @@ public final class BatchParents implements Children.Factory {
 
     @Override
     public Children open(TaskDefinition task, TaskContext attempt, @Nullable Journal journal) {
+        BatchStaging staging = startAttempt(task, attempt, journal);
+        parentTasks.put(staging, task);
+        return staging;
+    }
+
+    private BatchStaging startAttempt(TaskDefinition task, TaskContext attempt, @Nullable Journal journal) {
         if (!(journal instanceof AttemptJournal stored)) {
             Batch.Parent parent = new Batch.Parent(task.name(), attempt.attempt(), incarnation(), null, null, null);
             return start(attempt.taskId(), parent, task.stored().then(), null, attempt::isCancelled);
@@ -86,6 +102,7 @@ public final class BatchParents implements Children.Factory {
         Runnable guard = journal == null ? () -> {} : journal.transactions()::guard;
         BatchStaging staging = new BatchStaging(tasks, store, id, parent, staged, guard, isStopped, closed -> {
             active.remove(closed);
+            parentTasks.remove(closed);
             if (!parent.isStored()) {
                 wake.accept(id);
             }
@@ -141,6 +158,31 @@ public final class BatchParents implements Children.Factory {
                 .map(Map.Entry::getKey)
                 .toList();
         return ofAttempt.size() == 1 ? ofAttempt.get(0) : null;
+    }
+
+    /**
+     * Refuses a submission outside any batch if a parallel stream makes it through a lambda of a running parent's method. The parent's own
+     * thread may get no element of the stream. The stream passes the exception to the parent, so the attempt need not be identified.
+     */
+    public void refuseLostChild() {
+        if (parentTasks.isEmpty() || !ForkJoinTask.inForkJoinPool() || !ParallelStreams.isInside()) {
+            return;
+        }
+        List<StackWalker.StackFrame> frames = ParallelStreams.framesInside();
+        parentTasks.forEach((staging, task) -> {
+            if (staging.collects()
+                    && lambdas.computeIfAbsent(task.signature().method(), OwnLambdas::new)
+                            .appearIn(frames)) {
+                LostChildrenException refusal = new LostChildrenException(
+                        "A task is not submitted, because its parent " + task + " submits it in a parallel stream."
+                                + " The tasks of the stream's other threads are no children of the batch, and some of"
+                                + " them may have started.",
+                        "Submit the tasks in a sequential stream, or with HaTasks.submitAll.");
+                // A parent that runs the stream in a pool of its own may never read the exception.
+                LoggerFactory.getLogger(BatchParents.class).error("{}", refusal.getMessage());
+                throw refusal;
+            }
+        });
     }
 
     private @Nullable BatchStaging bound() {

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ForkJoinPool;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.hatask.BatchResult;
@@ -122,6 +123,30 @@ class BatchJobs {
     @HaTask(name = "escaping", delivery = DURABLE, then = "close")
     public void escaping(int number) {
         CompletableFuture.runAsync(() -> submitParts(tasks.getObject(), number)).join();
+    }
+
+    /** Submits from a parallel stream, but never on its own thread. */
+    @HaTask(name = "pooled", delivery = DURABLE, then = "close", retry = @Retry(maxAttempts = 2, delay = "1ms"))
+    public void pooled(String style) throws Exception {
+        HaTasks own = tasks.getObject();
+        Runnable stream = switch (style) {
+            case "lambda" -> () -> IntStream.of(1).parallel().forEach(i -> submitParts(own, i));
+            case "reference" ->
+                () -> List.of(List.of(own.prepare("part", 1, ""))).parallelStream()
+                        .forEach(own::submitAll);
+            default -> () -> submitUnrelatedPart(own);
+        };
+        ForkJoinPool pool = new ForkJoinPool(1);
+        try {
+            CompletableFuture.runAsync(stream, pool).get();
+        } finally {
+            pool.shutdown();
+        }
+    }
+
+    /** Any other thread could run this code while a parent runs. */
+    static void submitUnrelatedPart(HaTasks tasks) {
+        IntStream.of(9).parallel().forEach(i -> submitParts(tasks, i));
     }
 
     @HaTask(name = "nightly", then = "close")

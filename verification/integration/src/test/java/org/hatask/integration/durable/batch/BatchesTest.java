@@ -26,6 +26,7 @@ import org.hatask.BatchStatus;
 import org.hatask.DurableTask;
 import org.hatask.HaTasks;
 import org.hatask.TaskContext;
+import org.hatask.TaskState;
 import org.hatask.integration.TaskOperator;
 import org.hatask.integration.durable.batch.BatchJobs.Submitted;
 import org.hatask.integration.durable.flow.PostgreSqlLimitedTasksTest;
@@ -223,6 +224,26 @@ class BatchesTest {
                 .hasMessageContainingAll("parallel stream", "may have started");
         assertThatThrownBy(() -> tasks.batch("close", () -> catchThrowable(parallel::run)))
                 .hasMessageContaining("parallel stream");
+    }
+
+    @Test
+    void aParentFailsIfOnlyOtherThreadsOfItsParallelStreamSubmit() {
+        for (String style : List.of("lambda", "reference")) {
+            String id = tasks.prepare("pooled", style).submit().id();
+
+            eventually(() -> tasks.find(id).orElseThrow().state().isFinished());
+            assertThat(tasks.find(id).orElseThrow().state()).isEqualTo(TaskState.FAILED);
+            assertThat(tasks.find(id).orElseThrow().attempts()).isOne();
+            assertThat(operator.detail("durable", id).toString()).contains("parallel stream");
+        }
+        assertThat(STARTED).isEmpty();
+    }
+
+    @Test
+    void aParallelStreamOutsideTheMethodOfARunningParentSubmitsOrdinaryTasks() {
+        awaitState(batchOf(tasks.prepare("pooled", "unrelated").submit()), BatchState.SUCCEEDED);
+
+        eventually(() -> STARTED.contains(9));
     }
 
     @Test
