@@ -2,6 +2,7 @@ package org.hatask;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -211,8 +212,9 @@ class ArchitectureTest {
             .and()
             .haveNameNotMatching(".*\\.transaction\\.Transaction(Scope|Observer|Timeout)(\\$.*)?")
             .and()
-            .haveNameNotMatching(
-                    ".*\\.(DurableEventListener|DurableListenerFactory|HeldConnections|RollbackRule|TransactionalCall)")
+            .haveNameNotMatching(".*\\.(JoinRule|ReactiveWrite|TransactionalCall)(\\$.*)?")
+            .and()
+            .haveNameNotMatching(".*\\.(DurableEventListener|DurableListenerFactory|HeldConnections|RollbackRule)")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.springframework.transaction..");
@@ -255,18 +257,20 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAPackage(AUTOCONFIGURE + "..");
 
+    /** {@code submitReactive} returns a {@code Mono}. Spring Cloud LoadBalancer brings Reactor to each application. */
     @ArchTest
     static final ArchRule theApiUsesOnlyTheJdkAndAnnotations = classes()
             .that()
             .resideInAnyPackage("org.hatask", INTERNAL + "value")
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage(
-                    "java..",
-                    "javax.sql",
-                    "org.hatask",
-                    INTERNAL + "value",
-                    "org.jspecify..",
-                    "org.springframework.core.annotation.."));
+                            "java..",
+                            "javax.sql",
+                            "org.hatask",
+                            INTERNAL + "value",
+                            "org.jspecify..",
+                            "org.springframework.core.annotation..")
+                    .or(name("reactor.core.publisher.Mono")));
 
     /** Only an application with Spring Security loads {@code TaskUserResolver}. The types for candidates extend Spring Cloud LoadBalancer. */
     @ArchTest

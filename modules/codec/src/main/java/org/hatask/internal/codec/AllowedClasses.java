@@ -202,8 +202,9 @@ final class AllowedClasses implements ClassRules {
             }
             // Such a class is usually a view, whose fields hold a function or the collection behind the view.
             if (JdkClasses.standardClass(actual) != null && !Modifier.isPublic(actual.getModifiers())) {
-                throw new ValueCodecException("has the class " + actual.getName() + ", which is not allowed because it"
-                        + " is internal to a library; copy its content to a JDK collection, such as an ArrayList or a HashMap");
+                throw new ValueCodecException(
+                        "has the class " + actual.getName() + ", which is not allowed because it"
+                                + " is internal to a library; copy its content to a JDK collection, such as an ArrayList or a HashMap");
             }
             throw notAllowed(actual.getName());
         }

@@ -1,6 +1,5 @@
 package org.hatask.internal.attempt;
 
-import org.springframework.util.ObjectUtils;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
@@ -34,6 +33,7 @@ import org.hatask.spi.TaskMigration.Kind;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.ObjectUtils;
 
 /**
  * Serializes the arguments, results, checkpoints and exceptions of tasks, for other nodes and for the task store.

@@ -1,6 +1,5 @@
 package org.hatask.internal.definition;
 
-import java.util.function.BiConsumer;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
@@ -17,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.hatask.MasterOnly;
 import org.hatask.Role;
 import org.jspecify.annotations.Nullable;
@@ -154,7 +154,8 @@ final class CallsOnThis {
                 .allMatch(each -> StoredSettings.then(each) == null);
         if (task.isDurable() && isChild) {
             throw new InvalidTaskException(
-                    beanClass.getName() + "." + parent.method().getName() + "() calls " + task.method().getName()
+                    beanClass.getName() + "." + parent.method().getName() + "() calls "
+                            + task.method().getName()
                             + "() on 'this', which bypasses @HaTask. Task " + task.name()
                             + " would run at once and outside the batch, so the batch's result would lack it.",
                     REMEDY);

@@ -53,7 +53,8 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
     private final BitSet slotsWithThis = new BitSet();
     private int depth;
 
-    private MethodCalls(Class<?> type, String caller, Set<Call> calls, Set<String> readClasses, boolean isInInnerClass) {
+    private MethodCalls(
+            Class<?> type, String caller, Set<Call> calls, Set<String> readClasses, boolean isInInnerClass) {
         super(SpringAsmInfo.ASM_VERSION);
         this.type = type;
         this.caller = caller;

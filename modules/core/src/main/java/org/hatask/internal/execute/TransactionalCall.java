@@ -1,12 +1,12 @@
 package org.hatask.internal.execute;
 
-import org.springframework.transaction.support.TransactionSynchronization;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Future;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.execute.StopState.StopCause;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**

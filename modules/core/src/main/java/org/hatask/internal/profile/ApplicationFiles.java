@@ -162,7 +162,8 @@ public record ApplicationFiles(ConfigurableListableBeanFactory beans, Environmen
             }
             return path.contains(":")
                     ? null
-                    : StringUtils.cleanPath(importer.createRelative(path).getURL().toString());
+                    : StringUtils.cleanPath(
+                            importer.createRelative(path).getURL().toString());
         } catch (IOException | IllegalArgumentException e) {
             log.debug("Cannot find {}, which {} imports", location, importer, e);
             return null;

@@ -28,7 +28,7 @@ final class CallbackValues implements CallbackContext {
             @Nullable Object value) {}
 
     private final List<Entry> entries = new ArrayList<>();
-    
+
     /** Only the attaching thread writes this field. */
     private @Nullable RuntimeException readFailure;
 

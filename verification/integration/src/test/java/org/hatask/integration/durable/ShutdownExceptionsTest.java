@@ -133,7 +133,7 @@ class ShutdownExceptionsTest {
         @HaTask(delivery = Delivery.DURABLE, then = "jobs.finish")
         public void parent(String kind) {
             tasks.getObject().prepare("jobs.child").submit();
-            any(kind);
+            work(kind);
         }
 
         @HaTask(delivery = Delivery.DURABLE)

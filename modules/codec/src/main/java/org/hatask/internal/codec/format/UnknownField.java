@@ -25,7 +25,8 @@ public record UnknownField(Class<?> owner, String name, int structure, boolean i
     public static final class RefusedException extends ValueCodecException {
 
         public RefusedException(UnknownField field) {
-            super(describe(field.name()) + " is not declared in " + field.owner().getName() + " and would be lost");
+            super(describe(field.name()) + " is not declared in "
+                    + field.owner().getName() + " and would be lost");
         }
     }
 
