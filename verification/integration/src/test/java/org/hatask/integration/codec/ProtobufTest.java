@@ -122,6 +122,8 @@ class ProtobufTest {
 
     @Test
     void aMessageThatItsBytesDoNotRestoreIsRefused() {
+        // protobuf fails for good if JavaFeaturesProto is the first of its classes that builds a descriptor.
+        assertThat(FeatureSet.getDescriptor().isExtendable()).isTrue();
         FeatureSet extended = FeatureSet.newBuilder()
                 .setExtension(JavaFeaturesProto.java_, JavaFeaturesProto.JavaFeatures.getDefaultInstance())
                 .build();
