@@ -212,7 +212,7 @@ class ArchitectureTest {
             .and()
             .haveNameNotMatching(".*\\.transaction\\.Transaction(Scope|Observer|Timeout)(\\$.*)?")
             .and()
-            .haveNameNotMatching(".*\\.(JoinRule|ReactiveWrite|TransactionalCall)(\\$.*)?")
+            .haveNameNotMatching(".*\\.(DeclaredTransaction|JoinRule|ReactiveWrite|TransactionalCall)(\\$.*)?")
             .and()
             .haveNameNotMatching(".*\\.(DurableEventListener|DurableListenerFactory|HeldConnections|RollbackRule)")
             .should()

@@ -133,8 +133,9 @@ class SamplesTest {
                 : new PropertiesPropertySourceLoader().load("sample", text)) {
             environment.getPropertySources().addFirst(source);
             for (String name : ((EnumerablePropertySource<?>) source).getPropertyNames()) {
-                // DruidTest binds the properties of Druid, and SchemaConformanceTest those of Flyway.
-                if (!isKnown(name) && !name.matches("spring\\.(datasource\\.druid|flyway)\\..*")) {
+                // DruidTest binds the properties of Druid, SchemaConformanceTest those of Flyway, and OpenInViewTest
+                // that of JPA.
+                if (!isKnown(name) && !name.matches("spring\\.((datasource\\.druid|flyway)\\..*|jpa\\.open-in-view)")) {
                     mistakes.add(sample + ": there is no property " + name);
                 }
             }

@@ -229,7 +229,14 @@ public final class TaskDefinitionFactory {
                 && !method.isSynthetic()
                 && AnnotatedElementUtils.isAnnotated(method.getDeclaringClass(), HaTask.class)
                 && (overridden == null || lacksOnlyPublic(overridden))
-                && !SpringCallbacks.mayCall(method);
+                && !SpringCallbacks.mayCall(method)
+                && !mayBeFallback(method);
+    }
+
+    /** Resilience4j calls a {@code fallbackMethod} on the proxy, and passes the exception last. */
+    private static boolean mayBeFallback(Method method) {
+        int count = method.getParameterCount();
+        return count > 0 && Throwable.class.isAssignableFrom(method.getParameterTypes()[count - 1]);
     }
 
     private TaskMethod taskMethod(String beanName, Class<?> beanClass, Method method, FoundAnnotation found) {
