@@ -17,7 +17,7 @@ public interface TaskSubmission {
      * <p>All users and tenants have the same keys, so include the tenant or the user. If the existing task belongs to another user, and
      * returns a value or has other arguments or registered values, the submission is refused. This check applies only to two logged-in
      * users with different names. An anonymous caller, a caller without a user and a caller of {@link #sharedIdempotencyKey} get the
-     * existing task and its result, whoever has submitted it.
+     * existing task and its result, also if another user has submitted it.
      *
      * <p>The key is in use for as long as the task is stored, even if the task has failed or was cancelled. A finished task is kept
      * for its {@linkplain HaTask#retention retention}. To repeat the work, use another key or let an operator retry the task.

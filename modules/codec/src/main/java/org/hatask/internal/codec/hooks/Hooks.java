@@ -56,7 +56,7 @@ record Hooks(
         }
     };
 
-    /** What one class of a hierarchy declares. */
+    /** The hooks that one class of a hierarchy declares. */
     record Level(
             Class<?> type,
             List<Field> defaultFields,
