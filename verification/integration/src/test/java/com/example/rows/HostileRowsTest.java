@@ -312,6 +312,7 @@ class HostileRowsTest {
     private static boolean isRefusedForItsClass(String value) {
         String refusal = refusal(value);
         return refusal.contains("neither in the task's signature")
+                || refusal.contains("not allowed because it is internal to a library")
                 || refusal.contains("not on the class path of this node");
     }
 
