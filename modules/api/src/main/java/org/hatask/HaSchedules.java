@@ -124,8 +124,8 @@ public interface HaSchedules {
 
     /**
      * Stops the scheduled runs of one schedule on all nodes, until {@link #resume(String, String) resume} is called. The pause outlasts restarts, deployments and
-     * {@link #put}. A run that has started finishes, with its retries. Other schedules and calls of the task continue. Pausing a paused
-     * schedule changes nothing.
+     * {@link #put}. A run that has started finishes, with its retries, and so may a run that starts within 200 ms. Other schedules and
+     * calls of the task continue. Pausing a paused schedule changes nothing.
      *
      * @param task the name of the task
      * @param id the id of the schedule; empty for the schedule of {@code @Scheduled}

@@ -100,6 +100,7 @@ class DurableRuntime implements DurableMode {
                 reservedStore.schedules(),
                 dependencies.coordination(),
                 node,
+                () -> claimLoop().claimedTasks(),
                 jobs);
         batches = new Batches(
                 store,

@@ -160,6 +160,11 @@ public final class ClaimLoop implements AttemptRunner.Listener {
         return runner;
     }
 
+    /** Returns the tasks that this node has claimed, in the order of their claims. */
+    public List<ClaimedTask> claimedTasks() {
+        return claimedTasks.all();
+    }
+
     /** See {@link ClaimedTasks#load}. */
     public double load(String task, boolean hasBacklog) {
         return claimedTasks.load(task, hasBacklog);

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.watch.StalledSchedule;
@@ -32,6 +32,7 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
 
     private final DeclaredSchedules declared;
     private final Scheduler scheduler;
+    private final ClaimedSchedules claimedSchedules;
     private final Schedules schedules;
     private final StalledSchedules stalled;
     private final BackgroundJobs jobs;
@@ -45,11 +46,13 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
             ScheduleStore reserved,
             CoordinationStore coordination,
             SchedulingNode node,
+            Supplier<List<ClaimedTask>> claimedTasks,
             BackgroundJobs jobs) {
         this.jobs = jobs;
         declared = new DeclaredSchedules(
                 reservedTasks, reserved, node, new ScheduleTakeover(coordination, node.cluster())::takeOver);
         scheduler = new Scheduler(reservedTasks, reserved, node, declared);
+        claimedSchedules = new ClaimedSchedules(reserved, claimedTasks, System::nanoTime);
         schedules = new Schedules(tasks, store, node, new Scheduler(tasks, store, node, declared), this::pollSoon);
         stalled = new StalledSchedules(tasks, store);
     }
@@ -132,14 +135,13 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
     @Override
     public Optional<UnaryOperator<TaskRecord>> beforeAttempt(ClaimedTask claimed) {
         TaskRecord task = claimed.record();
-        ScheduledRun run = task.schedule();
-        if (run == null) {
+        if (task.schedule() == null) {
             return Optional.empty();
         }
-        Schedule.Identity identity = new Schedule.Identity(task.task(), run.scheduleId());
-        RunStart start = scheduler.checkStart(identity, task);
+        RunStart start = scheduler.checkStart(claimedSchedules.find(claimed).orElse(null), task);
         if (start.replacementTransition() != null) {
-            finished.add(identity); // A poll reads the arguments only for these schedules.
+            // A poll reads the arguments only for these schedules.
+            finished.add(ClaimedSchedules.identityOf(claimed));
         }
         claimed.setSchedulePeriod(start.period());
         return Optional.ofNullable(start.replacementTransition());

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * the transaction that stores its id in the schedule, so the version check lets only one node submit it. The changes of a
  * page of schedules share their reads and one transaction.
  *
- * <p>One thread calls {@link #poll} and owns its position. The other methods are thread-safe.
+ * <p>One thread calls {@link #poll} and owns its position and the postponed work. The other methods are thread-safe.
  */
 final class Scheduler {
 
@@ -50,7 +51,10 @@ final class Scheduler {
     /** Not a whole minute, or each check could fall into a run of a schedule that runs every minute. */
     private static final int MAX_SECONDS_BETWEEN_CHECKS = 53;
 
-    private static final int PAGE_SIZE = 100;
+    static final int PAGE_SIZE = 100;
+
+    /** How many full pages of due runs may be submitted before the finished runs are ended. */
+    static final int MAX_PAGES_AHEAD = 10;
 
     final MissedRuns missedRuns;
 
@@ -58,6 +62,11 @@ final class Scheduler {
     private final ScheduleStore store;
     private final SchedulingNode node;
     private final DeclaredSchedules declared;
+
+    /** The schedules whose runs wait to be ended. */
+    private final Set<Schedule.Identity> toEnd = new LinkedHashSet<>();
+
+    private int pagesAhead;
     private String lastRunId = "";
     private @Nullable Schedule firstOfLastFullPage;
     private boolean hasFoundSchedules;
@@ -100,18 +109,44 @@ final class Scheduler {
             // Thousands of schedules may be due at once, and a @Scheduled method would miss its time behind them.
             store.declared().stream().filter(this::isDue).forEach(page::add);
         }
-        Set<Schedule.Identity> toAdvance = new LinkedHashSet<>();
+        Set<Schedule.Identity> due = new LinkedHashSet<>();
         for (Schedule schedule : page) {
             Instant dueAt = schedule.dueAt();
             if (dueAt != null && dueAt.isAfter(tasks.now())) {
                 nextPoll = StoredTimes.earlier(nextPoll, dueAt);
             } else if (needsChange(schedule, runs)) {
-                toAdvance.add(schedule.identity());
+                (schedule.run() == null ? due : toEnd).add(schedule.identity());
             }
         }
-        toAdvance.addAll(finished);
+        toEnd.addAll(finished);
         // If another node was first with all changes, that node continues with the next page.
-        return advanceInPages(List.copyOf(toAdvance)) ? Duration.ZERO : Duration.between(tasks.now(), nextPoll);
+        return advanceDueFirst(due) ? Duration.ZERO : Duration.between(tasks.now(), nextPoll);
+    }
+
+    /**
+     * Submits the due runs, and ends the finished ones. While whole pages are due, the ends wait for a later poll, so that the runs start
+     * sooner and more ends share a transaction. Returns whether this node has changed a schedule.
+     */
+    private boolean advanceDueFirst(Set<Schedule.Identity> due) {
+        if (due.size() < PAGE_SIZE) {
+            pagesAhead = 0;
+            return advanceInPages(withEnds(due, identity -> true));
+        }
+        // A @Scheduled method may be due again at once, and does not wait behind the other schedules.
+        boolean changed = advanceInPages(withEnds(due, Schedule.Identity::isDeclared));
+        if (changed && ++pagesAhead < MAX_PAGES_AHEAD) {
+            return true;
+        }
+        return advanceDueFirst(Set.of()) || changed;
+    }
+
+    /** Returns the due schedules, followed by the matching schedules, which this method removes from {@link #toEnd}. */
+    private List<Schedule.Identity> withEnds(Set<Schedule.Identity> due, Predicate<Schedule.Identity> filter) {
+        List<Schedule.Identity> all = Stream.concat(due.stream(), toEnd.stream().filter(filter))
+                .distinct()
+                .toList();
+        toEnd.removeIf(filter);
+        return all;
     }
 
     /** Returns whether the last poll has found a schedule that has a run or is due soon. */
@@ -338,8 +373,8 @@ final class Scheduler {
                 node.self().id());
     }
 
-    RunStart checkStart(Schedule.Identity identity, TaskRecord run) {
-        Schedule schedule = store.find(identity).orElse(null);
+    /** @param schedule the run's schedule, as read after the claim; null if there is none */
+    RunStart checkStart(@Nullable Schedule schedule, TaskRecord run) {
         return schedule == null
                 ? RunStart.WITHOUT_SCHEDULE
                 : new RunStart(

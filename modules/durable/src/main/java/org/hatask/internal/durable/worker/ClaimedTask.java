@@ -161,6 +161,12 @@ public final class ClaimedTask implements Claim {
         return state;
     }
 
+    /** Returns whether the task may still be submitted to the executor. */
+    public boolean awaitsStart() {
+        ClaimState current = state;
+        return current == ClaimState.WAITING || current == ClaimState.STARTING;
+    }
+
     /** Changes the state. A change that {@link ClaimState} does not allow is a bug, and throws. */
     void moveTo(ClaimState next) {
         if (!state.allows(next)) {

@@ -30,6 +30,9 @@ final class ScheduleDatabase implements AutoCloseable {
     /** How many times all declared schedules were read. */
     int fullReads;
 
+    /** How many times schedules were read by their identities. */
+    int reads;
+
     final DurableStore store;
     final JdbcTemplate jdbc;
 
@@ -58,6 +61,7 @@ final class ScheduleDatabase implements AutoCloseable {
                 beforeWrite.run();
             }
             fullReads += call.getMethod().getName().equals("declared") ? 1 : 0;
+            reads += Set.of("find", "findPage").contains(call.getMethod().getName()) ? 1 : 0;
             return call.proceed();
         });
         store = intercept(

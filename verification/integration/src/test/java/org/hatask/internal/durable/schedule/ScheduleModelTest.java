@@ -283,7 +283,8 @@ class ScheduleModelTest {
             for (String id : database.jdbc.queryForList(waiting, String.class)) {
                 run = database.start(database.task(id), NodeLoss.RERUN);
                 steps.add("attempt " + run.attempt() + " for " + hourOfRun());
-                var replacement = node.scheduler.checkStart(ANNA, run).replacementTransition();
+                Schedule schedule = database.store.schedules().find(ANNA).orElse(null);
+                var replacement = node.scheduler.checkStart(schedule, run).replacementTransition();
                 if (replacement != null) {
                     run = database.write(replacement.apply(run));
                 } else if (run.attempt() == 1) {

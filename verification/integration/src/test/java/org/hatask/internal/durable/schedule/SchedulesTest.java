@@ -193,9 +193,13 @@ class SchedulesTest {
     /** Claims the run and checks whether the run may start. */
     private UnaryOperator<TaskRecord> begin(TaskRecord run, NodeLoss onNodeLoss) {
         claimed = database.start(run, onNodeLoss);
-        return scheduler()
-                .checkStart(new Schedule.Identity(run.task(), run.schedule().scheduleId()), claimed)
-                .replacementTransition();
+        return checkStart().replacementTransition();
+    }
+
+    private RunStart checkStart() {
+        Schedule.Identity identity =
+                new Schedule.Identity(claimed.task(), claimed.schedule().scheduleId());
+        return scheduler().checkStart(store.schedules().find(identity).orElse(null), claimed);
     }
 
     /** Changes the run that was claimed last. */
@@ -908,7 +912,7 @@ class SchedulesTest {
         claimed = database.start(current("a"), NodeLoss.RERUN);
         put(node, task, "anna", often, "[2]");
 
-        RunStart start = scheduler().checkStart(anna, claimed);
+        RunStart start = checkStart();
         assertThat(start.replacementTransition()).isNotNull();
         change(start.replacementTransition());
         scheduler().poll(List.of(anna));
