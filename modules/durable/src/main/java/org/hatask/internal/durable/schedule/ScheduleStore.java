@@ -26,6 +26,9 @@ public interface ScheduleStore {
     /** Inserts the schedule unless its identity exists. Joins a transaction as {@link TaskStore#submit} does. */
     void insert(Schedule schedule);
 
+    /** Works like {@link #insert}, and returns the row that has the identity afterwards. A joined transaction locks that row. */
+    Optional<Schedule> insertAndFind(Schedule schedule);
+
     /**
      * Waits for the lock of a row, and writes the change that the rule returns, if any. Joins a transaction as {@link #insert} does.
      *
@@ -33,6 +36,9 @@ public interface ScheduleStore {
      * @return the result of the rule, or the unchanged schedule if one of the tasks has changed or is locked; empty without a row
      */
     Optional<Change> change(Schedule.Identity identity, Function<Schedule, Optional<Change>> rule);
+
+    /** Works like {@link #change}, and saves a read, for a schedule that {@link #find} has just returned. */
+    Optional<Change> changeFound(Schedule.Identity identity, Function<Schedule, Optional<Change>> rule);
 
     /** Writes the schedule unless it has changed or is locked, and returns whether it was written. */
     default boolean update(Schedule schedule) {

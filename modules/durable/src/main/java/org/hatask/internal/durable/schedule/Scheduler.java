@@ -154,6 +154,14 @@ final class Scheduler {
         return hasFoundSchedules;
     }
 
+    /** Returns whether a changed schedule has no run, and the regular polls find the schedule before its time, even if they sleep. */
+    boolean canAwaitPoll(Schedule schedule) {
+        Instant dueAt = schedule.dueAt();
+        return schedule.run() == null
+                && !schedule.isDeletable()
+                && (dueAt == null || dueAt.isAfter(tasks.now().plus(LOOK_AHEAD)));
+    }
+
     private boolean needsChange(Schedule schedule, Map<String, TaskRecord> runs) {
         if (schedule.run() == null) {
             return isDue(schedule);

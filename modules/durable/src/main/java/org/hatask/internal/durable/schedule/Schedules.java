@@ -96,12 +96,13 @@ public final class Schedules {
         Schedule wanted = newSchedule(call, context, id, timing);
         Optional<Schedule> stored = findActive(call.task().name(), id);
         Function<Schedule, Optional<Change>> rule = existing -> Optional.of(new Change(replace(existing, wanted)));
-        Supplier<Optional<Change>> insert = () -> {
-            store.insert(wanted);
-            return store.change(wanted.identity(), rule);
-        };
+        Supplier<Optional<Change>> insert = () -> store.insertAndFind(wanted)
+                // The row may be that of a removed schedule, or of a concurrent put.
+                .filter(row -> replace(row, wanted).equals(row))
+                .map(Change::new)
+                .or(() -> store.change(wanted.identity(), rule));
         // The first try finds no row if the schedule was removed, and a node has just deleted it.
-        Change change = (stored.isEmpty() ? insert.get() : store.change(wanted.identity(), rule))
+        Change change = (stored.isEmpty() ? insert.get() : store.changeFound(wanted.identity(), rule))
                 .or(insert)
                 .orElseThrow(() -> notChanged(wanted.identity()));
         if (stored.isPresent() && !replace(stored.get(), wanted).equals(stored.get())) {
@@ -294,6 +295,9 @@ public final class Schedules {
             change.newTasks().forEach(node.onChanged());
             change.changedTasks().stream().map(TaskChange::after).forEach(node.onChanged());
             try {
+                if (scheduler.canAwaitPoll(change.schedule())) {
+                    return;
+                }
                 scheduler.settle(change.schedule().identity()).ifPresent(latest::set);
             } catch (TaskStoreException e) {
                 log.debug("The run of a changed schedule could not be checked. The next poll checks it", e);

@@ -21,6 +21,7 @@ public final class TestScheduler {
     final Scheduler scheduler;
     final DeclaredSchedules declared;
     final String worker;
+    int requestedPolls;
     private final String incarnation;
     private final DurableStore store;
     private int lastId;
@@ -41,7 +42,7 @@ public final class TestScheduler {
                 events);
         declared = new DeclaredSchedules(store, store.schedules(), node, (task, continueWith) -> true);
         scheduler = new Scheduler(store, store.schedules(), node, declared);
-        schedules = new Schedules(store, store.schedules(), node, scheduler, () -> {});
+        schedules = new Schedules(store, store.schedules(), node, scheduler, () -> requestedPolls++);
     }
 
     /** Registers the worker and declares the schedules. */

@@ -125,10 +125,25 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     @Override
     public void insert(Schedule schedule) {
         Map<String, Object> values = columns().parameters(schedule);
-        joinOrRunInTransaction(session -> {
+        SqlCallback<SqlSession, Boolean> insert = session -> {
             session.insertIfAbsent(INSERT, values);
             return true;
-        });
+        };
+        ApplicationTransaction.Joinable joinable = transaction.current();
+        if (joinable != null) {
+            joinable.write(insert);
+        } else {
+            connections.runAutoCommit(insert);
+        }
+    }
+
+    @Override
+    public Optional<Schedule> insertAndFind(Schedule schedule) {
+        insert(schedule);
+        ApplicationTransaction.Joinable joinable = transaction.current();
+        return joinable != null
+                ? joinable.write(session -> lock(session, schedule.identity()))
+                : find(schedule.identity());
     }
 
     private <T> T joinOrRunInTransaction(SqlCallback<SqlSession, T> work) {
@@ -138,9 +153,18 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
 
     @Override
     public Optional<Change> change(Schedule.Identity identity, Function<Schedule, Optional<Change>> rule) {
-        boolean isCommitted = find(identity).isPresent();
+        return change(identity, find(identity).isPresent(), rule);
+    }
+
+    @Override
+    public Optional<Change> changeFound(Schedule.Identity identity, Function<Schedule, Optional<Change>> rule) {
+        return change(identity, /* isCommitted= */ true, rule);
+    }
+
+    private Optional<Change> change(
+            Schedule.Identity identity, boolean isCommitted, Function<Schedule, Optional<Change>> rule) {
         return joinOrRunInTransaction(session -> {
-            Optional<Schedule> stored = lock(session, identity, isCommitted);
+            Optional<Schedule> stored = lockIfPresent(session, identity, isCommitted);
             Optional<Change> unchanged = stored.map(Change::new);
             Optional<Change> change = stored.flatMap(rule);
             if (change.isEmpty() || change.equals(unchanged)) {
@@ -150,18 +174,23 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
         });
     }
 
-    private Optional<Schedule> lock(SqlSession session, Schedule.Identity identity, boolean isCommitted)
+    private Optional<Schedule> lockIfPresent(SqlSession session, Schedule.Identity identity, boolean isCommitted)
             throws SQLException {
-        Map<String, Object> values = columns().parameters(identity);
         // For a missing row, MySQL would lock the gap, and so block the inserts of other schedules.
-        if (!isCommitted && !session.exists(FIND.in(session), values)) {
+        if (!isCommitted && !session.exists(FIND.in(session), columns().parameters(identity))) {
             return Optional.empty();
         }
-        List<Schedule> rows = session.query(
-                FIND.in(session) + " FOR UPDATE", values, row -> columns().read(row, true));
-        if (rows.isEmpty() && session.connection().getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED) {
+        Optional<Schedule> row = lock(session, identity);
+        if (row.isEmpty() && session.connection().getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED) {
             throw new SQLException("A concurrent transaction has created or removed schedule " + identity, "40001");
         }
+        return row;
+    }
+
+    private Optional<Schedule> lock(SqlSession session, Schedule.Identity identity) throws SQLException {
+        Map<String, Object> values = columns().parameters(identity);
+        List<Schedule> rows = session.query(
+                FIND.in(session) + " FOR UPDATE", values, row -> columns().read(row, true));
         return rows.stream().findFirst();
     }
 

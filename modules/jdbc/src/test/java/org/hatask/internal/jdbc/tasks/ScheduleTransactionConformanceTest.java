@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -11,7 +12,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.hatask.Delivery;
 import org.hatask.HaSchedule;
 import org.hatask.HaTask;
@@ -58,11 +61,15 @@ public abstract class ScheduleTransactionConformanceTest {
 
     @BeforeEach
     void startNode() {
-        store = ScheduleTableConformanceTest.open(jdbc().getDataSource(), Encryption.NONE);
+        start(jdbc().getDataSource());
+    }
+
+    private void start(DataSource source) {
+        store = ScheduleTableConformanceTest.open(source, Encryption.NONE);
         ClusterState cluster = new ClusterState(NodeBuilder.aNode("n1", "i1").build(), Runnable::run);
         node = new TestScheduler(store, cluster, event -> {}, MAIL);
         schedules = node.schedules;
-        transactions = new TransactionTemplate(new DataSourceTransactionManager(jdbc().getDataSource()));
+        transactions = new TransactionTemplate(new DataSourceTransactionManager(source));
     }
 
     @AfterEach
@@ -122,6 +129,48 @@ public abstract class ScheduleTransactionConformanceTest {
                 .map(schedule -> schedule.id() + " " + schedule.paused())
                 .containsExactly("changed false", "new false", "paused true");
         assertThat(waitingRuns()).map(TaskRecord::arguments).containsExactlyInAnyOrder("[2]", "[3]");
+    }
+
+    @Test
+    void aPutAccessesItsRowAtMostThreeTimes() {
+        RecordingDataSource source = new RecordingDataSource(jdbc().getDataSource());
+        AtomicInteger statements = new AtomicInteger();
+        source.beforeStatement = () -> {
+            if (source.statements.stream().anyMatch(sql -> sql.contains("ha_schedule"))) {
+                statements.incrementAndGet();
+            }
+            source.statements.clear();
+        };
+        List<Runnable> puts = List.of(
+                () -> put("a", 1),
+                () -> put("a", 1),
+                () -> put("a", 2),
+                () -> commit(() -> put("b", 1)),
+                () -> commit(() -> put("b", 2)));
+        List<Integer> counts = new ArrayList<>();
+
+        try (HikariDataSource pool = JdbcTaskStoreFixture.newPool(source)) {
+            store.close();
+            start(pool);
+            for (Runnable put : puts) {
+                statements.set(0);
+                put.run();
+                counts.add(statements.get());
+            }
+        }
+
+        assertThat(counts).containsExactly(3, 2, 3, 3, 3);
+    }
+
+    @Test
+    void aPutChangesTheRowThatItsOwnTransactionHasInserted() {
+        commit(() -> {
+            put("a", 1);
+            put("a", 2);
+        });
+        schedules.run("mail", "a", null);
+
+        assertThat(waitingRuns()).map(TaskRecord::arguments).containsExactly("[2]");
     }
 
     @Test

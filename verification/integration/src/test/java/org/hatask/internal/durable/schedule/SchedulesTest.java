@@ -902,6 +902,19 @@ class SchedulesTest {
     }
 
     @Test
+    void onlyAChangeThatCannotAwaitTheRegularPollsRequestsAPoll() {
+        TaskDefinition task = Tasks.of(Mails.class, "first");
+        Schedules node = node();
+
+        put(node, task, "anna", Timing.fixedRate(Duration.ofSeconds(7)), "[]");
+        assertThat(nodes.get(0).requestedPolls).isZero();
+
+        put(node, task, "bert", Timing.fixedRate(Duration.ofSeconds(6)), "[]");
+        node.run("a", "anna", null);
+        assertThat(nodes.get(0).requestedPolls).isEqualTo(2);
+    }
+
+    @Test
     void aRunThatIsClaimedDuringAPutDoesNotStartWithTheOldArguments() {
         TaskDefinition task = Tasks.of(Mails.class, "first");
         Schedule.Identity anna = new Schedule.Identity("a", "anna");
