@@ -35,7 +35,6 @@ final class ZonesBenchmark {
     private static final int DEFAULT_SLOTS = 4;
 
     private static final int IMPORTED = 10_000;
-    private static final int SCHEDULES = 1000;
     private static final int SCHEDULING_THREADS = 8;
     private static final int SCHEDULES_POLL_MILLIS = 50;
     private static final DateTimeFormatter DAILY_CRON =
@@ -82,6 +81,13 @@ final class ZonesBenchmark {
                 converter = Positive.class,
                 description = "The time in which the scenario schedules must store its schedules.")
         private int leadSeconds;
+
+        @Option(
+                names = "--due-schedules",
+                defaultValue = "1000",
+                converter = Positive.class,
+                description = "The number of schedules in the scenario schedules.")
+        private int dueSchedules;
 
         @Option(
                 names = "--slots",
@@ -131,6 +137,7 @@ final class ZonesBenchmark {
     private final int warmUpSeconds;
     private final int seconds;
     private final int leadSeconds;
+    private final int dueSchedules;
     private final int keys;
     private final int busyMillis;
     private final int stretch;
@@ -145,6 +152,7 @@ final class ZonesBenchmark {
         warmUpSeconds = options.warmUpSeconds();
         seconds = options.seconds();
         leadSeconds = zones.leadSeconds;
+        dueSchedules = zones.dueSchedules;
         slotsOption = zones.slots;
         keys = zones.keys;
         busyMillis = zones.busyMillis;
@@ -246,11 +254,14 @@ final class ZonesBenchmark {
         for (int round = 1; round <= options.rounds(); round++) {
             Work.reset();
             Instant due = Instant.now().plusSeconds(leadSeconds + 1).truncatedTo(ChronoUnit.SECONDS);
+            long tripsAtStart = cluster.roundTrips();
             Concurrently.run(SCHEDULING_THREADS, thread -> {
-                for (int number = thread; number < SCHEDULES; number += SCHEDULING_THREADS) {
+                for (int number = thread; number < dueSchedules; number += SCHEDULING_THREADS) {
                     create.accept(due.getEpochSecond() + "-" + number, due);
                 }
             });
+            double tripsToStore = cluster.roundTrips() - tripsAtStart;
+            table.add(product.title(), "round trips to store one", tripsToStore / dueSchedules);
             try (AutoCloseable delay = cluster.delayRoundTrips()) {
                 long millisLeft = Duration.between(Instant.now(), due).toMillis();
                 if (millisLeft <= 0) {
@@ -268,8 +279,8 @@ final class ZonesBenchmark {
                         product.title(),
                         "seconds",
                         Duration.between(due, Instant.now()).toMillis() / 1e3);
-                table.add(product.title(), "skipped of " + SCHEDULES, SCHEDULES - Work.calls());
-                table.add(product.title(), "round trips per schedule", trips / SCHEDULES);
+                table.add(product.title(), "skipped of " + dueSchedules, dueSchedules - Work.calls());
+                table.add(product.title(), "round trips per schedule", trips / dueSchedules);
             }
         }
     }
