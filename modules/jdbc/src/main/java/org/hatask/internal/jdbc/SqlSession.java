@@ -156,14 +156,23 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
         }
     }
 
-    /** Works like {@link #insertIfAbsent(String, Map)} for each row, if possible in one batch. */
+    /**
+     * Works like {@link #insertIfAbsent(String, Map)} for each row, if possible in one batch. Sets no savepoints, so a database without
+     * {@code {skipDuplicate}} must undo only the failed insert. H2 does, and would visit all earlier savepoints for each duplicate.
+     */
     public void insertAllIfAbsent(String template, List<Map<String, ?>> rows) throws SQLException {
         if (skipsDuplicates()) {
             batch(template, rows, row -> row);
             return;
         }
         for (Map<String, ?> row : rows) {
-            insertIfAbsent(template, row);
+            try {
+                update(template, row);
+            } catch (SQLException e) {
+                if (!SqlStates.isConstraintViolation(e)) {
+                    throw e;
+                }
+            }
         }
     }
 

@@ -28,6 +28,7 @@ import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.jdbc.fence.FenceDialect;
 import org.hatask.internal.jdbc.fence.FenceLock;
 import org.hatask.internal.jdbc.fence.LockState.FenceWriter;
+import org.hatask.internal.jdbc.statements.SubqueryBatch;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -334,8 +335,16 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
 
     /** The insert has locked these rows. A locking read sees their newest version despite the transaction's snapshot. */
     @Override
-    public String afterSkippedInsert() {
-        return "FOR UPDATE";
+    public <T> List<T> readAfterSkippedInsert(
+            SqlSession session,
+            String select,
+            String primaryKey,
+            List<Map<String, ?>> sets,
+            SqlCallback<ResultSet, T> mapper)
+            throws SQLException {
+        Map<String, Object> parameters = new HashMap<>();
+        String anyKey = SubqueryBatch.repeat(primaryKey, " OR ", SqlSession.pad(sets), parameters);
+        return session.query(select + " WHERE " + anyKey + " FOR UPDATE", parameters, mapper);
     }
 
     /** Asks the server, because a proxy may report another version. Each product accepts {@code SKIP LOCKED} only after its own clause. */

@@ -6,11 +6,13 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.hatask.internal.durable.model.Chunks;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.jdbc.Dialect;
 import org.hatask.internal.jdbc.SqlCallback;
@@ -118,7 +120,7 @@ public interface TaskDialect extends Dialect {
         return 1;
     }
 
-    /** Extends a query outside a transaction with the settings that keep a high estimate of its cost from changing its plan. */
+    /** Extends a query with the settings that keep a high estimate of its cost from changing its plan. They last until the transaction ends. */
     default String withPlannerSettings(String query) {
         return query;
     }
@@ -243,9 +245,36 @@ public interface TaskDialect extends Dialect {
         return locked;
     }
 
-    /** Returns the end of a query that must see the newest version of rows that a skipped insert has found. */
-    default String afterSkippedInsert() {
-        return "";
+    /**
+     * Reads up to {@link SqlSession#MAX_LIST} rows by their primary keys, and may return a row more than once. Must see the newest version of
+     * a row that a skipped insert has found. The default runs a query for each row, because H2, and PostgreSQL without statistics, would
+     * compare a list of conditions with every row of the table.
+     *
+     * @param select the query up to its {@code WHERE}
+     * @param primaryKey the condition for one row, which refers to the parameters of a set as {@code :name#}
+     */
+    default <T> List<T> readAfterSkippedInsert(
+            SqlSession session,
+            String select,
+            String primaryKey,
+            List<Map<String, ?>> sets,
+            SqlCallback<ResultSet, T> mapper)
+            throws SQLException {
+        String query = select + " WHERE " + primaryKey;
+        List<T> rows = new ArrayList<>();
+        for (List<Map<String, ?>> part : Chunks.of(sets, Math.min(sets.size(), maxParameterSets()))) {
+            Map<String, Object> parameters = new HashMap<>();
+            String sql;
+            if (part.size() == 1) {
+                sql = SubqueryBatch.union(query, part, parameters);
+            } else {
+                sql = forEachSet("(" + first(1, query) + ")", part, parameters);
+                // A cached plan may be from a time when the table was small. Only the store's own connections cache plans.
+                sql = session.cachePlans() ? withPlannerSettings(sql) : sql;
+            }
+            rows.addAll(session.query(sql, parameters, mapper));
+        }
+        return rows;
     }
 
     default String shareLock(Connection connection) throws SQLException {

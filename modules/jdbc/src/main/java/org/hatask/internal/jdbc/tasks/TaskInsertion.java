@@ -5,9 +5,11 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.hatask.HaTaskRejectedException;
@@ -45,6 +47,7 @@ final class TaskInsertion {
     private static final String DELETE_KEY =
             "DELETE FROM {keys} WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key AND id = :id";
 
+    private static final String SELECT_KEYS = "SELECT task, idempotency_key, id FROM {keys} {primaryKey}";
     private static final String ONE_KEY = "cluster = {cluster} AND task = :task# AND idempotency_key = :key#";
 
     /** Holds the outcome. A refusal is thrown only by {@link #get}, because an exception of the write would fail the application's transaction. */
@@ -216,7 +219,7 @@ final class TaskInsertion {
     private List<TaskRecord> find(SqlSession session, List<String> ids) throws SQLException {
         List<TaskRecord> found =
                 new TaskRows(session, encryptedColumns).find(ids, true).tasks();
-        List<String> missing = new ArrayList<>(ids);
+        Set<String> missing = new HashSet<>(ids);
         found.forEach(task -> missing.remove(task.id()));
         found.addAll(findCommitted.apply(missing));
         return found;
@@ -232,20 +235,17 @@ final class TaskInsertion {
     /** Returns the id of the task that owns each existing idempotency key. */
     private Map<IdempotencyKey, String> readKeys(SqlSession session) throws SQLException {
         Map<IdempotencyKey, String> ids = new HashMap<>();
-        for (List<IdempotencyKey> batch : SqlSession.partition(List.copyOf(firstByIdempotencyKey.keySet()))) {
-            List<IdempotencyKey> idempotencyKeys = SqlSession.pad(batch);
-            Map<String, Object> parameters = new HashMap<>();
-            for (int i = 0; i < idempotencyKeys.size(); i++) {
-                parameters.put("task" + i, idempotencyKeys.get(i).task());
-                parameters.put("key" + i, idempotencyKeys.get(i).storedKey(session.dialect()));
-            }
-            String sql = "SELECT task, idempotency_key, id FROM {keys} {primaryKey} WHERE "
-                    + SqlSession.repeat(ONE_KEY, " OR ", idempotencyKeys.size()) + " "
-                    + TaskDialect.of(session).afterSkippedInsert();
-            session.query(
-                            sql,
-                            parameters,
-                            row -> Map.entry(IdempotencyKey.read(row, session.dialect()), row.getString("id")))
+        TaskDialect dialect = TaskDialect.of(session);
+        for (List<IdempotencyKey> chunk : SqlSession.partition(List.copyOf(firstByIdempotencyKey.keySet()))) {
+            List<Map<String, ?>> sets = chunk.stream()
+                    .<Map<String, ?>>map(key -> Map.of("task", key.task(), "key", key.storedKey(dialect)))
+                    .toList();
+            dialect.readAfterSkippedInsert(
+                            session,
+                            SELECT_KEYS,
+                            ONE_KEY,
+                            sets,
+                            row -> Map.entry(IdempotencyKey.read(row, dialect), row.getString("id")))
                     .forEach(owner -> ids.put(owner.getKey(), owner.getValue()));
         }
         return ids;

@@ -48,6 +48,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * Counts the rows that the database reads for each operation of the store while large backlogs of every kind are stored. The system
@@ -71,7 +73,7 @@ abstract class BoundedWorkConformanceTest {
     final DataSource dataSource;
     final JdbcTemplate jdbc;
     private final Database database;
-    private final SoftAssertions softly = new SoftAssertions();
+    final SoftAssertions softly = new SoftAssertions();
 
     /** The rows that a new store reads once to check its tables, measured while the tables are empty. */
     private long catalogRows;
@@ -380,6 +382,34 @@ abstract class BoundedWorkConformanceTest {
         softly.assertAll();
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"NEVER", "WHILE_SMALL"})
+    void aSubmissionReadsOnlyItsOwnIdempotencyKeys(Statistics statistics) {
+        createTables();
+        String insertKeys = "INSERT INTO ha_task_key SELECT 'shop', 'mail', CONCAT('%1$s', n), CONCAT('%1$s', n) FROM %2$s";
+        if (statistics == Statistics.WHILE_SMALL) {
+            jdbc.execute(insertKeys.formatted("few", numbers(5)));
+            analyze();
+        }
+        jdbc.execute(insertKeys.formatted("many", numbers(BACKLOG)));
+
+        measure("submission", 5000, store -> store.submit(withIdempotencyKeys(store, "own", 1100)));
+        measure("submission in a transaction", 5000, onOtherPool -> {
+            try (DurableStore store = new JdbcTaskStore(dataSource, JdbcTaskStoreFixture.settings())) {
+                new TransactionTemplate(new DataSourceTransactionManager(dataSource))
+                        .execute(status -> store.submit(withIdempotencyKeys(store, "joined", 1100)));
+            }
+        });
+        softly.assertAll();
+    }
+
+    static List<TaskRecord> withIdempotencyKeys(DurableStore store, String prefix, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i ->
+                        TaskStoreFixture.task("mail").idempotencyKey(prefix + i).build(store))
+                .toList();
+    }
+
     /** Inserts batches of one schedule that are due tomorrow, so that they do not delay the retention. */
     private void insertBatches(String prefix, int count, String state, String outer) {
         Batch template = new Batch(prefix, Instant.ofEpochSecond(86_400));
@@ -532,7 +562,7 @@ abstract class BoundedWorkConformanceTest {
                         .allMatch(queue -> queue.due() == TaskCounts.CAP));
     }
 
-    private void measure(String operation, long rowsAtMost, Consumer<DurableStore> action) {
+    void measure(String operation, long rowsAtMost, Consumer<DurableStore> action) {
         long rows = rowsReadBy(action) - catalogRows;
         LoggerFactory.getLogger(getClass()).info("{}: {} rows read", operation, rows);
         softly.assertThat(rows).as("rows read for: " + operation).isLessThanOrEqualTo(rowsAtMost);
@@ -549,12 +579,13 @@ abstract class BoundedWorkConformanceTest {
         return rowsRead() - before - (before - first);
     }
 
-    private void createTables() {
+    void createTables() {
         JdbcTaskStoreFixture.TABLES.forEach(table -> jdbc.execute("DROP TABLE IF EXISTS " + table));
         database.runScripts(dataSource, "ha_");
         List.of(
                         "ha_task",
                         "ha_task_history",
+                        "ha_task_key",
                         "ha_task_lane",
                         "ha_task_signal",
                         "ha_task_rate",

@@ -2,6 +2,7 @@ package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
@@ -61,6 +62,29 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
         });
 
         assertThat(find(task.id()).state()).isEqualTo(TaskState.CANCELLED);
+    }
+
+    /** Without the index for all of its conditions, H2 would read every row. A savepoint makes each later duplicate slower. */
+    @Test
+    void idempotencyKeysAreLookedUpByTheWholePrimaryKeyAndNeedNoSavepoints() {
+        newest.submit(BoundedWorkConformanceTest.withIdempotencyKeys(newest, "k", 100));
+        jdbc.execute("SET QUERY_STATISTICS TRUE");
+        List<String> statements;
+        try {
+            newest.submit(BoundedWorkConformanceTest.withIdempotencyKeys(newest, "k", 8));
+            statements = jdbc.queryForList("SELECT sql_statement FROM information_schema.query_statistics", String.class);
+        } finally {
+            jdbc.execute("SET QUERY_STATISTICS FALSE");
+        }
+
+        assertThat(statements).noneMatch(sql -> sql.contains("SAVEPOINT"));
+        assertThat(statements)
+                .filteredOn(sql -> sql.contains("SELECT task, idempotency_key, id FROM"))
+                .singleElement()
+                .extracting(sql -> sql.replace("task = ?", "task = 'mail'").replace("?", "'k50'"), STRING)
+                .satisfies(sql -> assertThat(jdbc.queryForObject("EXPLAIN ANALYZE " + sql, String.class))
+                        .contains("scanCount")
+                        .doesNotContainPattern("scanCount: \\d\\d"));
     }
 
     @Test

@@ -9,6 +9,7 @@ import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
+import org.junit.jupiter.api.Test;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 @Extended
@@ -16,6 +17,22 @@ class PostgreSqlBoundedWorkTest extends BoundedWorkConformanceTest {
 
     PostgreSqlBoundedWorkTest(DatabaseServer server) {
         super(server, Database.POSTGRESQL);
+    }
+
+    @Test
+    void aPlanForFewIdempotencyKeysAlsoSuitsMany() {
+        createTables();
+        jdbc.execute("INSERT INTO ha_task_key VALUES ('shop', 'mail', 'first', 'first')");
+        analyze();
+
+        measure("small submissions and a large one", 3 * 2000, store -> {
+            // The driver and the server keep a plan after ten executions.
+            for (int i = 0; i < 15; i++) {
+                store.submit(withIdempotencyKeys(store, "small" + i, 2));
+            }
+            store.submit(withIdempotencyKeys(store, "large", 2000));
+        });
+        softly.assertAll();
     }
 
     @Override
