@@ -131,9 +131,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             KeyOwnerCheck owners = ownerCheck(submissions, ids);
             if (Transaction.isOpen() && !store.joinsTransaction()) {
                 records.forEach(store::requireStorable);
-                owners.checkAhead(
-                        records,
-                        (task, key) -> store.find(task, key).or(() -> TransactionScope.findRegistered(task, key)));
+                owners.checkAhead(records, store, TransactionScope::findRegistered);
                 List<TaskRecord> expected = IntStream.range(0, ids.size())
                         .mapToObj(i -> expectedRecord(
                                 records.get(i), submissions.get(i).options().replacesWaiting()))
@@ -172,9 +170,9 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             TaskStore store = access.store();
             TaskRecord record = toRecord(submission, ids.get(0), store.now(), skipsDefaultHandler);
             List<TaskRecord> records = List.of(record);
-            ownerCheck(submissions, ids).checkAhead(records, store::find);
+            ownerCheck(submissions, ids).checkAhead(records, store);
             TaskRecord expected = Optional.ofNullable(record.idempotencyKey())
-                    .flatMap(key -> store.find(record.task(), key))
+                    .flatMap(key -> store.findWithoutValues(record.task(), key))
                     .orElse(record);
             return deferred(
                     submissions, records, List.of(expected), () -> mode.get().onSubmitted(records), reason -> {});
@@ -235,7 +233,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             return insert.apply(records);
         }
         records.forEach(store::requireStorable);
-        owners.checkAhead(records, store::find);
+        owners.checkAhead(records, store);
         List<TaskRecord> stored = new ArrayList<>();
         for (int i = 0; i <= records.size(); i++) {
             boolean replaces =
@@ -260,7 +258,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
         return idempotencyKey == null
                 ? record
                 : access.store()
-                        .find(record.task(), idempotencyKey)
+                        .findWithoutValues(record.task(), idempotencyKey)
                         .filter(earlier -> !replaces || earlier.isWaiting())
                         .orElseGet(() -> TransactionScope.registerUnlessDuplicate(record));
     }

@@ -328,18 +328,24 @@ public record TaskRecord(
         return edit(draft -> draft.onFailure = newOnFailure);
     }
 
-    /**
-     * Returns the record without its payloads: arguments, context, result and serialized exception are left out,
-     * and a long {@linkplain TaskFlow#key task key} is cut.
-     */
+    /** Returns the record without arguments, result and serialized exception. Its {@link #view} stays the same. */
+    public TaskRecord withoutValues() {
+        return edit(this::dropValues);
+    }
+
+    /** Returns the record {@link #withoutValues} and without its context, and cuts a long {@linkplain TaskFlow#key task key}. */
     public TaskRecord summary() {
         return edit(draft -> {
-            draft.arguments = "";
+            dropValues(draft);
             draft.context = "";
-            draft.result = null;
-            draft.failure = failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null);
             draft.flow = flow.summary();
         });
+    }
+
+    private void dropValues(TaskDraft draft) {
+        draft.arguments = "";
+        draft.result = null;
+        draft.failure = failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null);
     }
 
     /** Returns the snapshot of the task that the public API exposes. */

@@ -54,7 +54,8 @@ public interface TaskStore extends AutoCloseable {
      * Stores new tasks. A task whose name and idempotency key are already stored is not stored again.
      *
      * @param tasks records with new ids
-     * @return the stored record of each task, in the same order; for a known idempotency key, the earlier record
+     * @return the stored record of each task, in the same order; for an idempotency key that an earlier call has stored, the earlier
+     *     record {@linkplain TaskRecord#withoutValues without its values}
      * @throws org.hatask.TaskStoreException if a task is too large, which the message names; no task is stored
      * @throws org.hatask.HaTaskRejectedException if the check refuses a duplicate. No task is stored, and a transaction of the
      *     application can still commit
@@ -87,6 +88,9 @@ public interface TaskStore extends AutoCloseable {
 
     /** Returns the task with this name and idempotency key. Both are compared exactly. */
     Optional<TaskRecord> find(String taskName, String idempotencyKey);
+
+    /** Like {@link #find(String, String)}, but returns the task {@linkplain TaskRecord#withoutValues without its values}. */
+    Optional<TaskRecord> findWithoutValues(String taskName, String idempotencyKey);
 
     /**
      * Stores successes without reading the tasks. Skips a task if its claim has ended, its cancellation was requested or its row is

@@ -3,9 +3,9 @@ package org.hatask.internal.durable.submit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.TaskCodec;
@@ -14,6 +14,7 @@ import org.hatask.internal.definition.KotlinFunctions;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.DuplicateCheck;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.StoredContext;
 
 /**
@@ -29,10 +30,19 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
     /**
      * Refuses a request before its first write. The store checks again, because another transaction may take a key meanwhile.
      *
-     * @param findOwner finds a task by name and idempotency key
      * @throws HaTaskRejectedException if the store would refuse one of the records
      */
-    public void checkAhead(List<TaskRecord> records, BiFunction<String, String, Optional<TaskRecord>> findOwner) {
+    public void checkAhead(List<TaskRecord> records, TaskStore store) {
+        checkAhead(records, store, (task, key) -> Optional.empty());
+    }
+
+    /**
+     * Works like {@link #checkAhead(List, TaskStore)}, and also considers tasks that are not stored yet.
+     *
+     * @param findUnstored finds such a task by name and idempotency key
+     */
+    public void checkAhead(
+            List<TaskRecord> records, TaskStore store, BiFunction<String, String, Optional<TaskRecord>> findUnstored) {
         Map<List<String>, TaskRecord> replacements = new HashMap<>();
         Map<List<String>, TaskRecord> firsts = new HashMap<>();
         for (TaskRecord record : records) {
@@ -48,9 +58,13 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
             } else if (!submission.options().sharesKey()
                     && userOf(record.context()).isPresent()) {
                 TaskRecord owner = Optional.ofNullable(replacements.get(identity))
-                        .or(() -> findOwner.apply(record.task(), key))
+                        .or(() -> store.findWithoutValues(record.task(), key)
+                                .flatMap(found -> mayRefuse(record, found.context())
+                                        ? store.find(record.task(), key)
+                                        : Optional.of(found)))
+                        .or(() -> findUnstored.apply(record.task(), key))
                         .orElse(first);
-                findRefusal(record, owner.context(), owner::arguments).ifPresent(message -> {
+                findRefusal(record, owner).ifPresent(message -> {
                     throw new HaTaskRejectedException(message, record.task(), null);
                 });
             }
@@ -58,17 +72,24 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
     }
 
     @Override
-    public Optional<String> findRefusal(TaskRecord duplicate, String ownerContext, Supplier<String> ownerArguments) {
+    public boolean mayRefuse(TaskRecord duplicate, String ownerContext) {
         Submission submission = submissions.get(duplicate.id());
-        if (submission == null || submission.options().sharesKey() || !usersDiffer(duplicate.context(), ownerContext)) {
+        return submission != null && !submission.options().sharesKey() && usersDiffer(duplicate.context(), ownerContext);
+    }
+
+    @Override
+    public Optional<String> findRefusal(TaskRecord duplicate, TaskRecord owner) {
+        String ownerContext = owner.context();
+        if (!mayRefuse(duplicate, ownerContext)) {
             return Optional.empty();
         }
-        TaskDefinition task = submission.call().task();
+        TaskDefinition task =
+                Objects.requireNonNull(submissions.get(duplicate.id())).call().task();
         Optional<String> reason = returnsValue(task)
                 ? Optional.of("this user would get the other's result")
                 : contexts.findValueConflict(valuesOf(duplicate.context()), valuesOf(ownerContext))
                         .map(value -> value + " differs")
-                        .or(() -> areEqual(task, duplicate.arguments(), ownerArguments.get(), ownerContext)
+                        .or(() -> areEqual(task, duplicate.arguments(), owner.arguments(), ownerContext)
                                 ? Optional.empty()
                                 : Optional.of("with other arguments"));
         // The message may reach the later user, so it tells nothing about the earlier one.

@@ -29,6 +29,9 @@ public final class EncryptedColumns {
     /** The column with the id of the key with which a row was last written as a whole. Statements skip rows with an unknown key. */
     public static final String KEY_ID = "encryption_key";
 
+    /** The length at which the summary of a task key is cut. A code point can take two characters. */
+    static final int SUMMARY_KEY_LENGTH = 2 * TaskFlow.MAX_SUMMARY_KEY;
+
     private static final String PREFIX = "enc:";
     private static final String NO_KEY = "none";
 
@@ -40,7 +43,7 @@ public final class EncryptedColumns {
             "arguments", value -> "",
             "result", value -> "",
             "failure", TaskJson::failureWithoutError,
-            "task_key", value -> value.substring(0, Math.min(value.length(), 2 * TaskFlow.MAX_SUMMARY_KEY)));
+            "task_key", value -> value.substring(0, Math.min(value.length(), SUMMARY_KEY_LENGTH)));
 
     private final Mode mode;
     private final Sealer sealer;

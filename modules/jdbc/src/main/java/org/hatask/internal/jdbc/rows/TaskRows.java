@@ -82,17 +82,32 @@ public final class TaskRows {
 
     /** Adds the rows of a query that selects {@code {summaryColumns}, worker_id, running_attempt}. */
     public TaskRows selectSummaries(String sql, Map<String, ?> parameters) throws SQLException {
+        selectStarts(sql, parameters, TaskRecord::summary);
+        return this;
+    }
+
+    /** Adds the rows of a query that selects only the start of long columns, and removes the incomplete values with the function. */
+    private void selectStarts(String sql, Map<String, ?> parameters, UnaryOperator<TaskRecord> reduce)
+            throws SQLException {
+        int tasksBefore = tasks.size();
         int corruptBefore = corrupt.size();
         session.query(sql, parameters, row -> add(row, false));
-        // A summary selects only the start of long columns, so an intact row can look corrupt. Such rows are
-        // removed from the corrupt rows (through the sublist view) and read again in full.
+        tasks.subList(tasksBefore, tasks.size()).replaceAll(reduce);
+        // An intact row can look corrupt if a column is cut. Such rows are removed from the corrupt rows
+        // (through the sublist view) and read again in full.
         List<CorruptRow> possiblyCorrupt = corrupt.subList(corruptBefore, corrupt.size());
         List<String> ids = possiblyCorrupt.stream().map(CorruptRow::id).toList();
         possiblyCorrupt.clear();
+        findOneByOne(ids, reduce);
+    }
+
+    /** Reads whole rows, but holds the values of only one row at a time. */
+    private void findOneByOne(List<String> ids, UnaryOperator<TaskRecord> reduce) throws SQLException {
         for (String id : ids) {
-            find(List.of(id), true);
+            int before = tasks.size();
+            select(FIND, Map.of("ids", List.of(id)));
+            tasks.subList(before, tasks.size()).replaceAll(reduce);
         }
-        return map(TaskRecord::summary);
     }
 
     /**
@@ -107,7 +122,30 @@ public final class TaskRows {
                 selectSummaries(FIND_SUMMARIES, Map.of("ids", batch));
             }
         }
-        // An id can be in both tables if a row was restored from a backup or forged. The first row is kept.
+        return withDistinctIds();
+    }
+
+    /** Works like {@link #find}, but adds the tasks {@linkplain TaskRecord#withoutValues without their values}. */
+    public TaskRows findWithoutValues(Collection<String> ids) throws SQLException {
+        for (List<String> batch : SqlSession.partition(ids.stream().distinct().toList())) {
+            int before = tasks.size();
+            selectStarts(FIND_SUMMARIES, Map.of("ids", batch), TaskRecord::withoutValues);
+            List<TaskRecord> added = tasks.subList(before, tasks.size());
+            List<String> withLongKey =
+                    added.stream().filter(TaskRows::mayHaveCutKey).map(TaskRecord::id).toList();
+            added.removeIf(TaskRows::mayHaveCutKey);
+            findOneByOne(withLongKey, TaskRecord::withoutValues);
+        }
+        return withDistinctIds();
+    }
+
+    private static boolean mayHaveCutKey(TaskRecord task) {
+        String key = task.flow().key();
+        return key != null && key.length() >= EncryptedColumns.SUMMARY_KEY_LENGTH;
+    }
+
+    /** Keeps the first row of each id. An id can be in both tables if a row was restored from a backup or forged. */
+    private TaskRows withDistinctIds() {
         Set<String> seen = new HashSet<>();
         tasks.removeIf(task -> !seen.add(task.id()));
         return this;

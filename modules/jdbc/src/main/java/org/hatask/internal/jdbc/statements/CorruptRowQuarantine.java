@@ -7,6 +7,7 @@ import java.util.Map;
 import org.hatask.StoreUnavailableException;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.rows.TaskRows.CorruptRow;
@@ -38,12 +39,14 @@ public record CorruptRowQuarantine(TaskStoreConnections connections) {
      * unless {@code withPayloads} is true.
      */
     public List<TaskRecord> find(Collection<String> ids, boolean withPayloads) {
-        return ids.isEmpty()
-                ? List.of()
-                : filter(connections
-                        .forShortWork()
-                        .runAutoCommit(session ->
-                                new TaskRows(session, connections.encryptedColumns()).find(ids, withPayloads)));
+        return ids.isEmpty() ? List.of() : read(rows -> rows.find(ids, withPayloads));
+    }
+
+    /** Runs a search of {@link TaskRows} among the committed tasks, quarantines the corrupt rows, and returns the other tasks. */
+    public List<TaskRecord> read(SqlCallback<TaskRows, TaskRows> search) {
+        return filter(connections
+                .forShortWork()
+                .runAutoCommit(session -> search.run(new TaskRows(session, connections.encryptedColumns()))));
     }
 
     /**

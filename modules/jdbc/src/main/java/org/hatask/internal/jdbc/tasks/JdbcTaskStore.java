@@ -298,7 +298,7 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
             // The snapshot of the application's transaction may be too old to contain the task
             // that owns an idempotency key, so the insertion can also search on another connection.
             List<TaskRecord> stored = joinable.write(
-                            new TaskInsertion(tasks, connections.encryptedColumns(), check, this::find)::write)
+                            new TaskInsertion(tasks, connections.encryptedColumns(), check, quarantine)::write)
                     .get();
             CommitOrder.register(joinable, tasks, connections.encryptedColumns());
             return stored;
@@ -395,7 +395,7 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
 
     private List<TaskRecord> insert(List<TaskRecord> tasks, DuplicateCheck check) {
         // The store's own transactions see every committed task, so no search on another connection is needed.
-        TaskInsertion insertion = new TaskInsertion(tasks, connections.encryptedColumns(), check, ids -> List.of());
+        TaskInsertion insertion = new TaskInsertion(tasks, connections.encryptedColumns(), check, null);
         return insertion.isOneStatement()
                 ? connections.runAutoCommit(insertion::write).get()
                 : connections.runInTransaction(insertion::write).get();
@@ -440,8 +440,20 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
 
     @Override
     public Optional<TaskRecord> find(String task, String idempotencyKey) {
-        // Encryption does not protect the table of idempotency keys, so a forged row may point to another task.
-        return find(lists.idempotencyKeyOwner(task, idempotencyKey)).stream()
+        return withKey(find(lists.idempotencyKeyOwner(task, idempotencyKey)), task, idempotencyKey);
+    }
+
+    @Override
+    public Optional<TaskRecord> findWithoutValues(String task, String idempotencyKey) {
+        List<String> ids = lists.idempotencyKeyOwner(task, idempotencyKey);
+        return ids.isEmpty()
+                ? Optional.empty()
+                : withKey(recordWorkIfAny(quarantine.read(rows -> rows.findWithoutValues(ids))), task, idempotencyKey);
+    }
+
+    /** Encryption does not protect the table of idempotency keys, so a forged row may point to another task. */
+    private static Optional<TaskRecord> withKey(List<TaskRecord> owners, String task, String idempotencyKey) {
+        return owners.stream()
                 .filter(found -> task.equals(found.task()) && idempotencyKey.equals(found.idempotencyKey()))
                 .findFirst();
     }

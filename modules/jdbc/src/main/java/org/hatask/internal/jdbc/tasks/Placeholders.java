@@ -26,8 +26,7 @@ record Placeholders(TaskStoreConnections connections) {
                     List<TaskRecord> others = tasks.stream()
                             .filter(task -> !kept.containsKey(task.id()))
                             .toList();
-                    return new TaskInsertion(others, connections.encryptedColumns(), check, ids -> List.of())
-                            .write(session);
+                    return new TaskInsertion(others, connections.encryptedColumns(), check, null).write(session);
                 })
                 .get()
                 .iterator();

@@ -23,6 +23,7 @@ import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.internal.jdbc.rows.EncryptedColumns;
 import org.hatask.internal.jdbc.rows.IdempotencyKey;
 import org.hatask.internal.jdbc.rows.TaskRows;
+import org.hatask.internal.jdbc.statements.CorruptRowQuarantine;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +54,7 @@ final class TaskInsertion {
     /** Holds the outcome. A refusal is thrown only by {@link #get}, because an exception of the write would fail the application's transaction. */
     record Result(List<TaskRecord> stored, @Nullable HaTaskRejectedException refusal) {
 
-        /** Returns the stored task for each submitted task: the task itself, or the earlier task with its idempotency key. */
+        /** Returns the stored task for each submitted task: the task itself, or the owner of its idempotency key. */
         List<TaskRecord> get() {
             if (refusal != null) {
                 throw refusal;
@@ -65,23 +66,23 @@ final class TaskInsertion {
     private final List<TaskRecord> tasks;
     private final EncryptedColumns encryptedColumns;
     private final DuplicateCheck check;
-    private final Function<Collection<String>, List<TaskRecord>> findCommitted;
+    private final @Nullable CorruptRowQuarantine committed;
     private final Map<IdempotencyKey, TaskRecord> firstByIdempotencyKey = new TreeMap<>();
 
     /**
      * Prepares the insertion.
      *
-     * @param findCommitted finds tasks that were committed after this transaction took its snapshot
+     * @param committed finds tasks that were committed after this transaction took its snapshot; null if the transaction sees all of them
      */
     TaskInsertion(
             List<TaskRecord> tasks,
             EncryptedColumns encrypted,
             DuplicateCheck check,
-            Function<Collection<String>, List<TaskRecord>> findCommitted) {
+            @Nullable CorruptRowQuarantine committed) {
         this.tasks = tasks;
         this.encryptedColumns = encrypted;
         this.check = check;
-        this.findCommitted = findCommitted;
+        this.committed = committed;
         for (TaskRecord task : tasks) {
             IdempotencyKey.of(task)
                     .ifPresent(idempotencyKey -> firstByIdempotencyKey.putIfAbsent(idempotencyKey, task));
@@ -94,9 +95,30 @@ final class TaskInsertion {
                 && SqlSession.perStatement(tasks, Column::textLength).size() == 1;
     }
 
-    @SuppressWarnings("ReferenceEquality") // Of two equal tasks, only one owns the idempotency key.
     Result write(SqlSession session) throws SQLException {
-        Map<IdempotencyKey, TaskRecord> owners = firstByIdempotencyKey.isEmpty() ? Map.of() : acquireKeys(session);
+        for (int attempt = 1; ; attempt++) {
+            Map<IdempotencyKey, String> ids = firstByIdempotencyKey.isEmpty() ? Map.of() : acquireKeys(session);
+            Map<IdempotencyKey, TaskRecord> owners = ids.isEmpty() ? Map.of() : findOwners(session, ids);
+            Result result = insertUnlessRefused(session, owners);
+            if (result != null) {
+                return result;
+            }
+            if (attempt == MAX_ATTEMPTS) {
+                if (ids.size() < firstByIdempotencyKey.size()) {
+                    throw idempotencyKeyOutsideSnapshot();
+                }
+                throw unreadableOwner(earlierOwnerIds(ids), session);
+            }
+        }
+    }
+
+    /** Checks the duplicates, and inserts the other tasks. Returns null, and writes nothing, if an owner was deleted or cannot be read. */
+    @SuppressWarnings("ReferenceEquality") // Of two equal tasks, only one owns the idempotency key.
+    private @Nullable Result insertUnlessRefused(SqlSession session, Map<IdempotencyKey, TaskRecord> owners)
+            throws SQLException {
+        if (owners.size() < firstByIdempotencyKey.size()) {
+            return null;
+        }
         List<TaskRecord> stored = new ArrayList<>();
         List<TaskRecord> newTasks = new ArrayList<>();
         for (TaskRecord task : tasks) {
@@ -104,12 +126,16 @@ final class TaskInsertion {
             stored.add(owner);
             if (owner == task) {
                 newTasks.add(task);
-                continue;
-            }
-            Optional<String> refusal = check.findRefusal(task, owner.context(), owner::arguments);
-            if (refusal.isPresent()) {
-                releaseKeys(session, owners);
-                return new Result(List.of(), new HaTaskRejectedException(refusal.get(), task.task(), null));
+            } else if (check.mayRefuse(task, owner.context())) {
+                TaskRecord whole = withValues(session, owner);
+                if (whole == null) {
+                    return null;
+                }
+                Optional<String> refusal = check.findRefusal(task, whole);
+                if (refusal.isPresent()) {
+                    releaseKeys(session, owners);
+                    return new Result(List.of(), new HaTaskRejectedException(refusal.get(), task.task(), null));
+                }
             }
         }
         insert(session, newTasks, encryptedColumns);
@@ -160,34 +186,48 @@ final class TaskInsertion {
         return "({cluster}, " + Column.join(columns, column -> ":" + column.name()) + ")";
     }
 
-    /** Inserts the missing idempotency keys, and returns the task that owns each of them. */
-    private Map<IdempotencyKey, TaskRecord> acquireKeys(SqlSession session) throws SQLException {
-        for (int attempt = 1; ; attempt++) {
-            insertKeys(session);
-            Map<IdempotencyKey, String> ids = readKeys(session);
-            Map<IdempotencyKey, TaskRecord> owners = new HashMap<>();
-            List<String> earlierOwnerIds = new ArrayList<>();
-            firstByIdempotencyKey.forEach((idempotencyKey, task) -> {
-                String id = ids.get(idempotencyKey);
-                if (task.id().equals(id)) {
-                    owners.put(idempotencyKey, task);
-                } else if (id != null) {
-                    earlierOwnerIds.add(id);
-                }
-            });
-            for (TaskRecord existing : find(session, earlierOwnerIds)) {
-                IdempotencyKey.of(existing).ifPresent(idempotencyKey -> owners.put(idempotencyKey, existing));
+    /** Inserts the missing idempotency keys, and returns the id of the task that owns each of them. */
+    private Map<IdempotencyKey, String> acquireKeys(SqlSession session) throws SQLException {
+        insertKeys(session);
+        return readKeys(session);
+    }
+
+    private List<String> earlierOwnerIds(Map<IdempotencyKey, String> ids) {
+        List<String> earlier = new ArrayList<>();
+        firstByIdempotencyKey.forEach((idempotencyKey, task) -> {
+            String id = ids.get(idempotencyKey);
+            if (id != null && !id.equals(task.id())) {
+                earlier.add(id);
             }
-            if (owners.keySet().containsAll(firstByIdempotencyKey.keySet())) {
-                return owners;
+        });
+        return earlier;
+    }
+
+    /** Returns the readable owners of this submission's idempotency keys. An earlier task has no values, because all of them may not fit into memory. */
+    private Map<IdempotencyKey, TaskRecord> findOwners(SqlSession session, Map<IdempotencyKey, String> ids)
+            throws SQLException {
+        Map<IdempotencyKey, TaskRecord> owners = new HashMap<>();
+        firstByIdempotencyKey.forEach((idempotencyKey, task) -> {
+            if (task.id().equals(ids.get(idempotencyKey))) {
+                owners.put(idempotencyKey, task);
             }
-            if (attempt == MAX_ATTEMPTS) {
-                if (ids.size() < firstByIdempotencyKey.size()) {
-                    throw idempotencyKeyOutsideSnapshot();
-                }
-                throw unreadableOwner(earlierOwnerIds, session);
-            }
+        });
+        for (TaskRecord earlier : find(session, earlierOwnerIds(ids), false)) {
+            IdempotencyKey.of(earlier)
+                    .filter(firstByIdempotencyKey::containsKey)
+                    .ifPresent(idempotencyKey -> owners.put(idempotencyKey, earlier));
         }
+        return owners;
+    }
+
+    /** Returns the whole record of an owner; null if it was deleted meanwhile, or cannot be read. A replacement may have changed its context. */
+    private @Nullable TaskRecord withValues(SqlSession session, TaskRecord owner) throws SQLException {
+        TaskRecord first = firstByIdempotencyKey.get(IdempotencyKey.of(owner).orElseThrow());
+        if (first != null && first.id().equals(owner.id())) {
+            return first;
+        }
+        List<TaskRecord> found = find(session, List.of(owner.id()), true);
+        return found.isEmpty() ? null : found.get(0);
     }
 
     /** Deletes the idempotency keys that this insertion has acquired. */
@@ -216,13 +256,19 @@ final class TaskInsertion {
                 null);
     }
 
-    private List<TaskRecord> find(SqlSession session, List<String> ids) throws SQLException {
+    private List<TaskRecord> find(SqlSession session, List<String> ids, boolean withValues) throws SQLException {
         List<TaskRecord> found =
-                new TaskRows(session, encryptedColumns).find(ids, true).tasks();
+                search(new TaskRows(session, encryptedColumns), ids, withValues).tasks();
         Set<String> missing = new HashSet<>(ids);
         found.forEach(task -> missing.remove(task.id()));
-        found.addAll(findCommitted.apply(missing));
+        if (committed != null && !missing.isEmpty()) {
+            found.addAll(committed.read(rows -> search(rows, missing, withValues)));
+        }
         return found;
+    }
+
+    private static TaskRows search(TaskRows rows, Collection<String> ids, boolean withValues) throws SQLException {
+        return withValues ? rows.find(ids, true) : rows.findWithoutValues(ids);
     }
 
     private void insertKeys(SqlSession session) throws SQLException {

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
@@ -85,6 +86,22 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
                 .satisfies(sql -> assertThat(jdbc.queryForObject("EXPLAIN ANALYZE " + sql, String.class))
                         .contains("scanCount")
                         .doesNotContainPattern("scanCount: \\d\\d"));
+    }
+
+    @Test
+    void anIdempotencyKeyIsFreeIfItsOwnerIsDeletedBeforeItsValuesAreRead() {
+        TaskRecord kept = submit(task("mail").idempotencyKey("kept").build(store));
+        change(Transitions.cancel(submit(task("mail").idempotencyKey("deleted").build(store)), store.now()));
+        TaskRecord again = task("mail").idempotencyKey("deleted").build(store);
+        List<TaskRecord> tasks = List.of(task("mail").idempotencyKey("kept").build(store), again);
+
+        List<TaskRecord> stored = store.submit(tasks, checkOf("", owner -> {
+            CompletableFuture.runAsync(() -> store.prune(store.now().plusSeconds(3600), 10))
+                    .join();
+            return Optional.empty();
+        }));
+
+        assertThat(stored).containsExactly(kept.withoutValues(), again);
     }
 
     @Test

@@ -176,10 +176,14 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
             List<TaskRecord> kept = store.submit(IntStream.range(0, 5)
                     .mapToObj(i -> task("mail").idempotencyKey("k" + i).build(store))
                     .toList());
-            assertThat(pending(newest)).containsExactlyInAnyOrderElementsOf(kept);
+            List<TaskRecord> stored = pending(newest);
+            assertThat(stored)
+                    .map(TaskRecord::withoutValues)
+                    .containsExactlyInAnyOrderElementsOf(
+                            kept.stream().map(TaskRecord::withoutValues).toList());
             assertThat(TestWrites.writeAll(
                             store,
-                            kept.stream()
+                            stored.stream()
                                     .map(task -> Transitions.cancel(task, store.now()))
                                     .toList()))
                     .containsOnly(true);

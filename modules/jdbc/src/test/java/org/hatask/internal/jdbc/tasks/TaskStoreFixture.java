@@ -8,18 +8,21 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.DuplicateCheck;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -78,6 +81,21 @@ abstract class TaskStoreFixture {
 
     TaskRecord submit(TaskRecord task) {
         return store.submit(List.of(task)).get(0);
+    }
+
+    /** Returns a check that applies the rule to the owners with this context, and allows all other duplicates. */
+    static DuplicateCheck checkOf(String context, Function<TaskRecord, Optional<String>> rule) {
+        return new DuplicateCheck() {
+            @Override
+            public boolean mayRefuse(TaskRecord duplicate, String ownerContext) {
+                return ownerContext.equals(context);
+            }
+
+            @Override
+            public Optional<String> findRefusal(TaskRecord duplicate, TaskRecord owner) {
+                return rule.apply(owner);
+            }
+        };
     }
 
     TaskRecord find(String id) {

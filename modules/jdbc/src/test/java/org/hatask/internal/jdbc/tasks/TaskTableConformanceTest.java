@@ -278,7 +278,7 @@ abstract class TaskTableConformanceTest extends JdbcTaskStoreFixture {
         assertThat(newest.counts().byState())
                 .containsEntry(TaskState.PENDING, 1L)
                 .containsEntry(TaskState.CANCELLED, 1L);
-        assertThat(submit(task("mail").idempotencyKey("done").build(newest))).isEqualTo(done);
+        assertThat(submit(task("mail").idempotencyKey("done").build(newest))).isEqualTo(done.withoutValues());
         assertThat(TestWrites.write(newest, done)).isFalse();
         assertThat(newest.prune(newest.now().plusSeconds(60), 10)).isEqualTo(1);
         assertThat(ids("ha_task_history")).isEmpty();

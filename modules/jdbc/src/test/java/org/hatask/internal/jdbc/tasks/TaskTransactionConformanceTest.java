@@ -169,7 +169,7 @@ abstract class TaskTransactionConformanceTest extends TaskTableConformanceTest {
         transaction.setIsolationLevel(isolation);
         transaction.executeWithoutResult(status -> {
             jdbc.update("INSERT INTO application VALUES (1)");
-            assertThat(submit(task("mail").idempotencyKey("k").build(newest))).isEqualTo(first);
+            assertThat(submit(task("mail").idempotencyKey("k").build(newest))).isEqualTo(first.withoutValues());
             submit(task("mail").idempotencyKey("other").build(newest));
             jdbc.update("INSERT INTO application VALUES (2)");
         });
@@ -186,7 +186,7 @@ abstract class TaskTransactionConformanceTest extends TaskTableConformanceTest {
                 task("mail").idempotencyKey("k").build(newest));
         transaction.setIsolationLevel(Connection.TRANSACTION_READ_COMMITTED);
         Runnable refused = () -> transaction.executeWithoutResult(status -> {
-            assertThatThrownBy(() -> newest.submit(later, (duplicate, context, arguments) -> Optional.of(context)))
+            assertThatThrownBy(() -> newest.submit(later, checkOf("alice", owner -> Optional.of(owner.context()))))
                     .isInstanceOf(HaTaskRejectedException.class)
                     .hasMessage("alice");
             jdbc.update("INSERT INTO application VALUES (1)");
@@ -280,7 +280,7 @@ abstract class TaskTransactionConformanceTest extends TaskTableConformanceTest {
     void aKeyThatIsTakenTwiceInATransactionIsOneTask() {
         transaction.executeWithoutResult(status -> {
             TaskRecord first = submit(task("mail").idempotencyKey("k").build(newest));
-            assertThat(submit(task("mail").idempotencyKey("k").build(newest))).isEqualTo(first);
+            assertThat(submit(task("mail").idempotencyKey("k").build(newest))).isEqualTo(first.withoutValues());
         });
         assertThat(pending(newest)).hasSize(1);
     }

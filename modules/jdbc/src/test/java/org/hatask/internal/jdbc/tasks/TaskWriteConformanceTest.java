@@ -12,6 +12,7 @@ import static org.hatask.internal.jdbc.tasks.SampleRecords.succeeded;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -163,7 +164,7 @@ abstract class TaskWriteConformanceTest extends TaskStoreFixture {
     @Test
     void theSameKeyFindsTheFirstSubmission() {
         TaskRecord first = submit(task("mail").idempotencyKey("k").build(store));
-        assertThat(submit(task("mail").idempotencyKey("k").build(store))).isEqualTo(first);
+        assertThat(submit(task("mail").idempotencyKey("k").build(store))).isEqualTo(first.withoutValues());
         assertThat(submit(task("bill").idempotencyKey("k").build(store)).id()).isNotEqualTo(first.id());
         assertThat(submit(task("mail").idempotencyKey("K").build(store)).id()).isNotEqualTo(first.id());
         assertThat(submit(task("mail").idempotencyKey("k ").build(store)).id()).isNotEqualTo(first.id());
@@ -206,7 +207,32 @@ abstract class TaskWriteConformanceTest extends TaskStoreFixture {
     void aDuplicateIdempotencyKeyReturnsTheFinishedTask() {
         TaskRecord first = submit(task("mail").idempotencyKey("k").build(store));
         TaskRecord cancelled = change(cancel(first, store.now()));
-        assertThat(submit(task("mail").idempotencyKey("k").build(store))).isEqualTo(cancelled);
+        assertThat(submit(task("mail").idempotencyKey("k").build(store))).isEqualTo(cancelled.withoutValues());
+    }
+
+    @Test
+    void aDuplicateGetsNoValuesButTheContextAndTheWholeKeyOfItsOwner() {
+        List<TaskRecord> owners = store.submit(Stream.of("short", "x".repeat(400), "😀".repeat(5000))
+                .map(key -> task("mail")
+                        .idempotencyKey("k" + key.length())
+                        .build(store)
+                        .withFlow(new TaskFlow(key, 0, false, null))
+                        .edit(draft -> draft.context = "user" + key.length()))
+                .toList());
+        List<TaskRecord> duplicates = owners.stream()
+                .map(owner ->
+                        task("mail").idempotencyKey(owner.idempotencyKey()).build(store))
+                .toList();
+        List<TaskRecord> compared = new ArrayList<>();
+
+        List<TaskRecord> stored = store.submit(duplicates, checkOf("user5", owner -> {
+            compared.add(owner);
+            return Optional.empty();
+        }));
+
+        assertThat(stored).isEqualTo(owners.stream().map(TaskRecord::withoutValues).toList());
+        assertThat(compared).containsExactly(owners.get(0));
+        assertThat(store.findWithoutValues("mail", "k10000")).contains(stored.get(2));
     }
 
     @Test
@@ -460,7 +486,7 @@ abstract class TaskWriteConformanceTest extends TaskStoreFixture {
         assertThat(store.find(List.of(parked.id(), failed.id(), third.id())))
                 .containsExactlyInAnyOrder(parked, failed, third);
         assertThat(third.flow()).isEqualTo(TaskFlow.NONE);
-        assertThat(submit(task("mail").idempotencyKey("k").build(store))).isEqualTo(third);
+        assertThat(submit(task("mail").idempotencyKey("k").build(store))).isEqualTo(third.withoutValues());
     }
 
     @Test
