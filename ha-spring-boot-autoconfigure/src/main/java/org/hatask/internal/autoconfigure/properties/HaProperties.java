@@ -151,6 +151,7 @@ public record HaProperties(
                 failureDetection.settings(),
                 link,
                 link.settings(coordination.sessionTimeout()),
+                taskStore.maxCharacters(),
                 link.ssl().bundle(),
                 coordination.usesDatabase() && security.keyBytes() == null,
                 security.propagateUser(),

@@ -75,6 +75,10 @@ public final class StateFormat {
 
     private final Collection<String> packages;
     private final int maxLength;
+
+    /** The limit of the task store, in characters; 0 unless this format is {@link #forPayloadsOf}. */
+    private final int maxPayload;
+
     private final Predicate<Object> isBean;
     private final Set<String> fieldsWithWarning = ConcurrentHashMap.newKeySet();
 
@@ -86,13 +90,15 @@ public final class StateFormat {
      * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
      */
     public StateFormat(int maxLength, Collection<String> packages, ApplicationBeans beans) {
-        this(maxLength, packages, beans, false);
+        this(maxLength, 0, packages, new ShapeSelector(beans, false), beans::contains);
     }
 
-    private StateFormat(int maxLength, Collection<String> packages, ApplicationBeans beans, boolean writesFormat1) {
-        this.shapes = new ShapeSelector(beans, writesFormat1);
-        this.isBean = beans::contains;
+    private StateFormat(
+            int maxLength, int maxPayload, Collection<String> packages, ShapeSelector shapes, Predicate<Object> isBean) {
+        this.shapes = shapes;
+        this.isBean = isBean;
         this.maxLength = maxLength;
+        this.maxPayload = maxPayload;
         this.packages = List.copyOf(packages);
         this.factory = createFactory(maxLength);
         this.migratedFactory = createFactory((int) Math.min(Integer.MAX_VALUE, maxLength * 4L / 3));
@@ -108,7 +114,17 @@ public final class StateFormat {
      * caller's context, because a node of format 1 runs the task without a value that it cannot read.
      */
     public static StateFormat writingFormat1(int maxLength, Collection<String> packages) {
-        return new StateFormat(maxLength, packages, value -> false, true);
+        return new StateFormat(maxLength, 0, packages, new ShapeSelector(value -> false, true), value -> false);
+    }
+
+    /**
+     * Returns a format for stored values, which accepts every value that the task store accepts. The store enforces its own limit. This
+     * format only stops a value that is far too long, and names the store's limit as the reason.
+     *
+     * @param characters the limit of the store. A character takes up to three bytes
+     */
+    public StateFormat forPayloadsOf(int characters) {
+        return new StateFormat(Math.max(maxLength, 3 * characters), characters, packages, shapes, isBean);
     }
 
     private static JsonFactory createFactory(int maxStringLength) {
@@ -600,6 +616,11 @@ public final class StateFormat {
         }
 
         private ValueCodecException translate(Throwable e) {
+            if (e instanceof StateWriter.OutputTooLongException && maxPayload > 0) {
+                return new ValueCodecException("the serialized data is too large for the task store, which takes at most "
+                        + maxPayload + " characters (ha.task-store.max-payload), enough for a byte[] of "
+                        + (maxPayload - 256) / 4 * 3 + " bytes; store large data elsewhere and pass a reference");
+            }
             if (e instanceof StateWriter.OutputTooLongException) {
                 // The names around the array need some room, and Base64 takes four characters for three bytes.
                 int room = Math.max(0, maxLength - 256);
@@ -609,8 +630,7 @@ public final class StateFormat {
                         : room / 4 * 3 + " bytes";
                 return new ValueCodecException("the serialized data is longer than the limit of " + maxLength
                         + " bytes, which is enough for a byte[] of " + capacity
-                        + "; pass less data, or raise ha.link.max-message-size on all nodes"
-                        + (isForStore ? ". A stored value must also fit into ha.task-store.max-payload" : ""));
+                        + "; pass less data, or raise ha.link.max-message-size on all nodes");
             }
             if (e instanceof ValueCodecException known) {
                 return known;

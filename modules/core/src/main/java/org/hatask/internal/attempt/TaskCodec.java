@@ -61,6 +61,7 @@ public class TaskCodec {
     private static final JsonFactory JSON = new JsonFactory();
 
     private final StateFormat format;
+    private final StateFormat storeFormat;
     private final Iterable<TaskMigration> migrations;
     private final ApplicationVersion version;
     private final Set<String> tasksWithLostExceptions = ConcurrentHashMap.newKeySet();
@@ -75,7 +76,8 @@ public class TaskCodec {
             StateFormat.Values errors) {}
 
     /**
-     * @param maxMessageSize the maximum size of a message between nodes in bytes, which limits the size of values
+     * @param maxMessageSize the maximum size of a message between nodes in bytes, which limits the values of direct calls
+     * @param maxPayload the limit of the task store in characters, which limits the values of durable tasks
      * @param packages the application's packages; classes in these packages and their subpackages are allowed even if
      *     the task's method does not declare them
      * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
@@ -84,22 +86,24 @@ public class TaskCodec {
      */
     public TaskCodec(
             int maxMessageSize,
+            int maxPayload,
             Collection<String> packages,
             ApplicationBeans beans,
             Iterable<TaskMigration> migrations,
             ApplicationVersion version) {
         this.format = new StateFormat(maxMessageSize - ENVELOPE_BYTES, packages, beans);
+        this.storeFormat = format.forPayloadsOf(maxPayload);
         this.migrations = migrations;
         this.version = version;
     }
 
-    /** Creates a codec for an application without a version. */
+    /** Creates a codec for an application without a version, whose task store takes a quarter of a message. */
     public TaskCodec(
             int maxMessageSize,
             Collection<String> packages,
             ApplicationBeans beans,
             Iterable<TaskMigration> migrations) {
-        this(maxMessageSize, packages, beans, migrations, ApplicationVersion.NONE);
+        this(maxMessageSize, maxMessageSize / 4, packages, beans, migrations, ApplicationVersion.NONE);
     }
 
     /** Returns the version that must be stored with the arguments and checkpoints that this node writes. */
@@ -124,16 +128,17 @@ public class TaskCodec {
         error.put("text", String.class);
         error.put("exception", Throwable.class);
         List<Type> signature = signature(task);
-        StateFormat.Values argumentFormat = format.values(arguments, declaringClass, signature)
+        StateFormat ofCalls = task.isDurable() ? storeFormat : format;
+        StateFormat.Values argumentFormat = ofCalls.values(arguments, declaringClass, signature)
                 .with(new Layout.Parameters(
                         !arguments.isEmpty() && parameters[0].isNamePresent(),
                         index -> KotlinFunctions.acceptsNull(task.signature().method(), index)));
-        StateFormat.Values resultFormat = format.values(
+        StateFormat.Values resultFormat = ofCalls.values(
                 isVoid(task) ? Map.of() : Map.of("result", task.signature().resultType()), declaringClass, signature);
         return new TaskFormats(
                 task.isDurable() ? argumentFormat.forStore() : argumentFormat,
                 task.isDurable() ? resultFormat.forStore() : resultFormat,
-                format.values(Map.of("checkpoint", Object.class), declaringClass, signature)
+                storeFormat.values(Map.of("checkpoint", Object.class), declaringClass, signature)
                         .forStore(),
                 format.values(error, declaringClass, signature));
     }
@@ -364,7 +369,7 @@ public class TaskCodec {
         return readResult(
                 task,
                 json.getBytes(StandardCharsets.UTF_8),
-                format.values(
+                storeFormat.values(
                         Map.of("result", type), reader.signature().method().getDeclaringClass(), signature(reader)));
     }
 
@@ -428,7 +433,7 @@ public class TaskCodec {
         List<Type> declared = signature(task);
         declared.add(type);
         try {
-            return format.values(
+            return storeFormat.values(
                             Map.of("result", Object.class),
                             task.signature().method().getDeclaringClass(),
                             declared)
@@ -448,7 +453,7 @@ public class TaskCodec {
      */
     public @Nullable Object readSaved(
             TaskDefinition task, String name, byte[] json, Class<?> type, @Nullable ApplicationVersion writer) {
-        StateFormat.Values values = format.values(
+        StateFormat.Values values = storeFormat.values(
                         Map.of(name, type), task.signature().method().getDeclaringClass(), signature(task))
                 .with(new Layout.Undeclared());
         return read(task.name(), Kind.CHECKPOINT, values, json, writer, Policy.REFUSE)[0];

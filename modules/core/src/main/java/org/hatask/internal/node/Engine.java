@@ -134,6 +134,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         ConfigurableListableBeanFactory beans = context.getBeanFactory();
         codec = new TaskCodec(
                 settings.link().maxMessageSize(),
+                settings.maxPayload(),
                 settings.applicationPackages(),
                 beans.getBean(KnownBeans.class),
                 () -> beans.getBeanProvider(TaskMigration.class).orderedStream().iterator(),

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param standalone whether this node is a cluster of its own ({@code ha.standalone=true})
  * @param partitions the number of partitions by group; null if the topology has no groups
+ * @param maxPayload the maximum length of a value in the task store, in characters
  * @param generatedKey whether nodes that share a database use keys that their machines have generated
  * @param applicationPackages the packages whose classes may be deserialized
  */
@@ -29,6 +30,7 @@ public record EngineSettings(
         FailureSettings failureDetection,
         LinkPort.PortSettings linkPort,
         LinkSettings link,
+        int maxPayload,
         @Nullable String sslBundle,
         boolean generatedKey,
         boolean propagateUser,

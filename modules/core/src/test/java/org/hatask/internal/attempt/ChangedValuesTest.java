@@ -385,7 +385,7 @@ class ChangedValuesTest {
 
     /** @param writer null for a row of format 1 */
     private Object[] readStored(String task, String json, @Nullable String writer, String reader) {
-        return new TaskCodec(1024 * 1024, List.of(), value -> false, migrations, ApplicationVersion.of(reader))
+        return new TaskCodec(1024 * 1024, 1024, List.of(), value -> false, migrations, ApplicationVersion.of(reader))
                 .readStoredArguments(
                         task(task), json.replace('\'', '"'), writer == null ? null : ApplicationVersion.of(writer));
     }

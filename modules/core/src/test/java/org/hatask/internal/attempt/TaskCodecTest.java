@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
@@ -201,6 +202,39 @@ class TaskCodecTest {
         assertThatExceptionOfType(TaskArgumentException.class)
                 .isThrownBy(() -> codec.writeArguments(note, arguments))
                 .withMessageContaining("ha.link.max-message-size");
+    }
+
+    @Test
+    void aStoredValueThatIsLargerThanAMessageIsRefusedWithTheLimitOfTheStore() {
+        TaskDefinition store = Tasks.of(Desk.class, "store");
+        Note large = new Note("x".repeat(1024 * 1024));
+
+        assertThat(List.<ThrowingCallable>of(
+                        () -> codec.writeArguments(store, new Object[] {large}),
+                        () -> codec.readResult(store, codec.writeResult(store, large)),
+                        () -> codec.writeCheckpoint(store, large),
+                        () -> codec.writeStep(store, Note.class, large)))
+                .allSatisfy(write -> assertThatExceptionOfType(RuntimeException.class)
+                        .isThrownBy(write)
+                        .withMessageContaining("at most 262144 characters (ha.task-store.max-payload)")
+                        .withMessageNotContaining("ha.link"));
+    }
+
+    @Test
+    void theSizeOfAMessageDoesNotLimitAStoredValue() {
+        TaskCodec withLargeStore =
+                new TaskCodec(64 * 1024, 200_000, List.of(), value -> false, List.of(), ApplicationVersion.NONE);
+        TaskDefinition store = Tasks.of(Desk.class, "store");
+        Note large = new Note("€".repeat(199_000));
+
+        String arguments = new String(withLargeStore.writeArguments(store, new Object[] {large}), StandardCharsets.UTF_8);
+        String result = new String(withLargeStore.writeResult(store, large), StandardCharsets.UTF_8);
+        byte[] checkpoint = withLargeStore.writeCheckpoint(store, large);
+
+        assertThat(withLargeStore.readStoredArguments(store, arguments, null)).containsExactly(large);
+        assertThat(withLargeStore.readStoredResult(store, result)).isEqualTo(large);
+        assertThat(withLargeStore.readCheckpoint(store, checkpoint, Note.class, null))
+                .isEqualTo(large);
     }
 
     @Test
