@@ -6,6 +6,7 @@ import org.hatask.benchmarks.calls.NodeDeathBenchmark;
 import org.hatask.benchmarks.calls.TakeoverBenchmark;
 import org.hatask.benchmarks.durable.Chart;
 import org.hatask.benchmarks.durable.DurableBenchmark;
+import org.hatask.benchmarks.durable.SubmissionBenchmark;
 import org.hatask.benchmarks.fleet.FleetBenchmark;
 import org.hatask.benchmarks.growth.GrowthBenchmark;
 import org.hatask.benchmarks.local.LocalBenchmark;
@@ -39,6 +40,7 @@ import picocli.CommandLine.ScopeType;
             FleetBenchmark.class,
             TakeoverBenchmark.class,
             DurableBenchmark.class,
+            SubmissionBenchmark.class,
             Chart.class,
             MastersBenchmark.Options.class,
             GrowthBenchmark.class,
