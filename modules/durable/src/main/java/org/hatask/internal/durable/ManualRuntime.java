@@ -158,9 +158,7 @@ public final class ManualRuntime {
     /** Runs tasks until none is due. */
     public List<ManualClaimLoop.Result> runDue() {
         restore();
-        do {
-            advance();
-        } while (started().claimLoop().runNext());
+        started().claimLoop().runDue(this::advance);
         return started().claimLoop().takeResults();
     }
 
@@ -200,7 +198,7 @@ public final class ManualRuntime {
                         reads.now(),
                         dependencies.cluster().view().self().id());
         access.store().submit(List.of(run));
-        if (!started().claimLoop().run(run.id())) {
+        if (!started().claimLoop().run(run)) {
             commands.cancel(run.id());
             throw new IllegalStateException("Task " + name
                     + " did not run, because its previous run or batch has not finished. Call runDue() first.");

@@ -91,7 +91,9 @@ public final class Batches implements TaskFeature {
 
     /** Makes all possible advances on the calling thread, for a test. */
     public void advanceAll() {
-        boolean changed = true;
+        // Every unfinished batch is due within this time. On H2, this read is much cheaper than the list.
+        boolean changed =
+                !store.due(tasks.now().plus(Batch.MAX_CHECK_INTERVAL), 1).isEmpty();
         while (changed) {
             changed = false;
             for (Batch batch : store.list(stored(UNFINISHED), null, TaskQuery.MAX)) {

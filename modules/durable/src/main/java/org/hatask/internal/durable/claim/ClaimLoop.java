@@ -149,7 +149,7 @@ public final class ClaimLoop implements AttemptRunner.Listener {
     public ManualClaimLoop startManually(AwaitedTasks awaited) {
         finished.set(true); // A shutdown has no poll to wait for.
         lease.renew();
-        return new ManualClaimLoop(store, poller, claimedTasks, runner, awaited);
+        return new ManualClaimLoop(store, poller, claimedTasks, runner, awaited, announced.keySet());
     }
 
     public WorkerLease lease() {

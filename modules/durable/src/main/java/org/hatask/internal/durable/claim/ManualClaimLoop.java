@@ -2,6 +2,7 @@ package org.hatask.internal.durable.claim;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.hatask.HaException;
 import org.hatask.TaskState;
@@ -35,35 +36,67 @@ public final class ManualClaimLoop {
     private final AttemptRunner runner;
     private final AwaitedTasks awaited;
 
+    /** The announced names that this loop has not removed yet. Any thread may add a name. */
+    private final Set<TaskDefinition> announced;
+
     /** The tasks whose results the test has not taken yet. */
     private final List<ClaimedTask> started = new ArrayList<>();
 
     ManualClaimLoop(
-            TaskStore store, TaskPoller poller, ClaimedTasks claimedTasks, AttemptRunner runner, AwaitedTasks awaited) {
+            TaskStore store,
+            TaskPoller poller,
+            ClaimedTasks claimedTasks,
+            AttemptRunner runner,
+            AwaitedTasks awaited,
+            Set<TaskDefinition> announced) {
         this.store = store;
         this.poller = poller;
         this.claimedTasks = claimedTasks;
         this.runner = runner;
         this.awaited = awaited;
+        this.announced = announced;
     }
 
-    /** Runs the next due task, and returns false if there is none. */
-    public boolean runNext() {
-        ClaimRequest request = poller.requestForOne();
+    /**
+     * Runs one task after the other until none is due.
+     *
+     * @param advance does the background work that can make further tasks due. Runs first, and after each task
+     */
+    public void runDue(Runnable advance) {
+        advance.run();
+        announced.clear();
+        DueNames due = new DueNames(store, poller);
+        due.readAll();
+        // Only the store can show that no task is left, because a task can become due without an announcement.
+        while (runNext(due.next(), due) || runNext(due.readAll(), due)) {
+            advance.run();
+            for (TaskDefinition task : List.copyOf(announced)) {
+                announced.remove(task);
+                due.onChanged(task.name());
+            }
+        }
+    }
+
+    /** Runs the next due task of these names, and returns false if there is none. */
+    private boolean runNext(Set<String> names, DueNames due) {
+        ClaimRequest request = poller.requestForOne(names);
         List<TaskRecord> records = store.claim(request);
-        records.forEach(record -> run(poller.toClaimed(record, request)));
+        for (TaskRecord record : records) {
+            run(poller.toClaimed(record, request));
+            due.onChanged(record.task());
+        }
         return !records.isEmpty();
     }
 
     /** Returns whether this node may now start the tasks of this name. */
     public boolean mayRun(String task) {
-        return poller.requestForOne().tasks().containsKey(task);
+        return poller.requestForOne(Set.of(task)).tasks().containsKey(task);
     }
 
     /** Runs a due task regardless of its limits, after {@link #mayRun}. Returns false if its method was not called. */
-    public boolean run(String id) {
-        ClaimRequest request = poller.requestForOne();
-        TaskRecord record = store.change(id, task -> request.claim(task, store.now()))
+    public boolean run(TaskRecord due) {
+        ClaimRequest request = poller.requestForOne(Set.of(due.task()));
+        TaskRecord record = store.change(due.id(), task -> request.claim(task, store.now()))
                 .orElseThrow()
                 .after();
         ClaimedTask claimed = poller.toClaimed(record, request);

@@ -257,15 +257,24 @@ final class TaskPoller {
         }
     }
 
-    /** Returns the request of a test for the next task of any name, also for the run of a schedule that is switched off. */
-    ClaimRequest requestForOne() {
+    /**
+     * Returns the request of a test for the next task of these names, also for the run of a schedule that is switched off. Adds the names
+     * that share a limit with them.
+     */
+    ClaimRequest requestForOne(Set<String> names) {
         ClusterView view = dependencies.cluster().view();
         Lease holder = new Lease(
                 Objects.requireNonNull(lease.worker(), "The node is not registered in the task store"),
                 view.self().id());
-        Map<String, ClaimRequest.Claimable> executable =
-                claimable(task -> (task.isStored() || task.schedule().isDeclared()) && mayStart(view, task));
-        return new ClaimRequest(holder, executable, Set.of(), 1, false, limits.forClaim(), null, Integer.MAX_VALUE);
+        List<TaskLimit> effective = limits.forClaim();
+        Set<String> wanted = new HashSet<>(names);
+        effective.stream()
+                .filter(limit -> !Collections.disjoint(limit.tasks(), names))
+                .forEach(limit -> wanted.addAll(limit.tasks()));
+        Map<String, ClaimRequest.Claimable> executable = claimable(
+                wanted.stream().flatMap(name -> registry.find(name).stream()).toList(),
+                task -> (task.isStored() || task.schedule().isDeclared()) && mayStart(view, task));
+        return new ClaimRequest(holder, executable, Set.of(), 1, false, effective, null, Integer.MAX_VALUE);
     }
 
     ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
@@ -287,12 +296,13 @@ final class TaskPoller {
 
     /** Returns the tasks that this node may execute now. */
     Map<String, ClaimRequest.Claimable> executableTasks(ClusterView view) {
-        return claimable(task -> mayExecute(view, task));
+        return claimable(registry.all(), task -> mayExecute(view, task));
     }
 
-    private Map<String, ClaimRequest.Claimable> claimable(Predicate<TaskDefinition> isExecutable) {
+    private Map<String, ClaimRequest.Claimable> claimable(
+            Collection<TaskDefinition> tasks, Predicate<TaskDefinition> isExecutable) {
         Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
-        for (TaskDefinition task : registry.all()) {
+        for (TaskDefinition task : tasks) {
             if (isExecutable.test(task)) {
                 Set<String> others =
                         dependencies.candidatesForRetry(task).map(Node::id).collect(Collectors.toSet());

@@ -46,7 +46,8 @@
  *   <li>The node cannot read a task: the task is set aside, and {@code UnreadableTasks} on a node that can read it returns it to its queue.
  * </ul>
  *
- * <p>In the test kit, {@code ManualClaimLoop} replaces the rounds, and claims one task at a time.
+ * <p>In the test kit, {@code ManualClaimLoop} replaces the rounds, and claims one task at a time. {@code DueNames} chooses the names
+ * of each such claim.
  */
 @NullMarked
 package org.hatask.internal.durable.claim;

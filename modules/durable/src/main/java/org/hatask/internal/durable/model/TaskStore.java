@@ -227,6 +227,9 @@ public interface TaskStore extends AutoCloseable {
      */
     List<WaitingTasks> waiting();
 
+    /** Returns the names that have a due task and are not paused. A name without waiting tasks costs nothing. */
+    Set<String> dueNames();
+
     /**
      * Returns the {@linkplain TaskRecord#summary summary} of the first task in the order of priority and due time, among the due tasks of
      * this name that this node can decrypt. Ignores limits and pauses.

@@ -653,6 +653,11 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     }
 
     @Override
+    public Set<String> dueNames() {
+        return queues.dueNames();
+    }
+
+    @Override
     public Optional<TaskRecord> firstDue(String taskName) {
         return queues.firstDue(taskName);
     }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
@@ -88,9 +89,8 @@ record QueueQueries(TaskStoreConnections connections, NameQueries names, Corrupt
      * are read.
      */
     List<WaitingTasks> waiting() {
-        Map<String, Deque<DueQueues.Head>> unread =
-                queues(names.inStates(List.of(TaskState.PENDING, TaskState.RETRY_WAIT))).stream()
-                        .collect(Collectors.groupingBy(DueQueues.Head::task, Collectors.toCollection(ArrayDeque::new)));
+        Map<String, Deque<DueQueues.Head>> unread = allQueues().stream()
+                .collect(Collectors.groupingBy(DueQueues.Head::task, Collectors.toCollection(ArrayDeque::new)));
         Map<String, WaitingTasks> sums = new HashMap<>();
         while (!unread.isEmpty()) {
             List<DueQueues.Head> toCount = new ArrayList<>();
@@ -127,6 +127,13 @@ record QueueQueries(TaskStoreConnections connections, NameQueries names, Corrupt
                 session -> ClaimStrategy.of(session.dialect()).hasDue(session, tasks));
     }
 
+    Set<String> dueNames() {
+        return allQueues().stream()
+                .filter(DueQueues.Head::due)
+                .map(DueQueues.Head::task)
+                .collect(Collectors.toSet());
+    }
+
     Optional<TaskRecord> firstDue(String task) {
         String due = connections.dialect().first(":atMost", """
                 SELECT id, due_at, (NOT {outdated} AND {decryptable}) AS startable FROM {tasks} {index task_ready}
@@ -142,6 +149,10 @@ record QueueQueries(TaskStoreConnections connections, NameQueries names, Corrupt
                 .filter(ids -> !ids.isEmpty())
                 .findFirst()
                 .flatMap(ids -> quarantine.find(ids, false).stream().findFirst());
+    }
+
+    private List<DueQueues.Head> allQueues() {
+        return queues(names.inStates(List.of(TaskState.PENDING, TaskState.RETRY_WAIT)));
     }
 
     List<DueQueues.Head> queues(List<String> tasks) {
