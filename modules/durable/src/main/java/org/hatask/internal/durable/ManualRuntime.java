@@ -167,7 +167,7 @@ public final class ManualRuntime {
         do {
             runtime.batches.advanceAll();
         } while (runtime.housekeeper.failExpired());
-        runtime.results.poll();
+        runtime.results.pollAll();
     }
 
     /** Makes the first attempt of an additional run, and returns its error. */

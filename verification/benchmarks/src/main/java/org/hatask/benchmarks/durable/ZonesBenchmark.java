@@ -15,6 +15,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.HaSchedules;
+import org.hatask.HaTasks;
 import org.hatask.Timing;
 import org.hatask.benchmarks.Numbers.NotNegative;
 import org.hatask.benchmarks.Numbers.Positive;
@@ -29,7 +30,7 @@ import picocli.CommandLine.Option;
 final class ZonesBenchmark {
 
     static final List<String> SCENARIOS =
-            List.of("schedules", "many-rates", "steps", "keys", "arrivals", "two-names", "import", "busy-names");
+            List.of("schedules", "many-rates", "steps", "keys", "arrivals", "two-names", "import", "busy-names", "results");
 
     /** The slots of a node with a default connection pool. */
     private static final int DEFAULT_SLOTS = 4;
@@ -183,6 +184,7 @@ final class ZonesBenchmark {
                         case "two-names" -> measureTwoNames(cluster, table);
                         case "import" -> measureImport(cluster, table);
                         case "busy-names" -> measureBusyNames(cluster, table);
+                        case "results" -> measureResults(cluster, table);
                         default -> throw new IllegalArgumentException("'" + scenario + "' is not a known scenario.");
                     }
                 }
@@ -365,6 +367,26 @@ final class ZonesBenchmark {
         cluster.growTo(1, slots, names);
         // One name may get all its slots for a while.
         measure(cluster, table, "10 names", new Backlog("1 node", names, busyMillis, slots * 1000.0 / busyMillis));
+    }
+
+    /** Waits for the results of paused tasks. Each round has new waits, because old waits are read less often. */
+    private void measureResults(ZoneCluster cluster, ResultTable table) throws Exception {
+        cluster.growTo(1, slotsOr(DEFAULT_SLOTS), List.of(PLAIN));
+        cluster.bean(TaskManager.class).commands().pause(PLAIN.name());
+        HaTasks tasks = cluster.bean(HaTasks.class);
+        for (int size : List.of(1000, 10_000)) {
+            cluster.fillBacklog(PLAIN, size, keys, 0);
+            List<String> ids = cluster.jdbc().queryForList("SELECT id FROM ha_task", String.class);
+            for (int round = 1; round <= options.rounds(); round++) {
+                var results = ids.stream().map(id -> tasks.result(id, Void.class)).toList();
+                try (AutoCloseable delay = cluster.delayRoundTrips()) {
+                    long tripsBefore = cluster.roundTrips();
+                    Thread.sleep(2000);
+                    table.add(size + " results", "round trips in 2 s", (double) (cluster.roundTrips() - tripsBefore));
+                }
+                results.forEach(result -> result.cancel(false));
+            }
+        }
     }
 
     /** Runs the backlogs at the same time, and pauses their names afterwards. */

@@ -5,15 +5,20 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.Chunks;
@@ -23,8 +28,13 @@ import org.hatask.internal.durable.model.TaskStore;
 /**
  * Completes futures when durable tasks finish. A task that succeeds or is cancelled on this node is reported immediately. A task that
  * fails here, or that another node signals as finished, is read immediately. For all other tasks the store is polled in chunks:
- * ten times a second during the first ten seconds of a wait, and then once a second. Thread-safe, but only one thread at
- * a time may call {@link #poll}.
+ * ten times a second during the first ten seconds of a wait, and then once a second.
+ *
+ * <p>If the recent waits do not fit into one chunk, they take turns, so that the cost of a poll follows the results and not the waits. Each
+ * poll still reads the oldest recent waits, because tasks mostly finish in order, and the newest, so that a single call is not slow beside
+ * a large submission.
+ *
+ * <p>Thread-safe, but only one thread at a time may poll.
  */
 public final class ResultPoller {
 
@@ -36,6 +46,9 @@ public final class ResultPoller {
 
     private static final int SUMMARY_CHUNK_SIZE = 500;
 
+    /** How many of the oldest recent waits, and of the newest, a poll reads out of turn. */
+    private static final int OUT_OF_TURN_CHUNK_SIZE = 100;
+
     /** How many finished tasks are loaded together, with their arguments and results. */
     private static final int LOAD_CHUNK_SIZE = 16;
 
@@ -43,10 +56,13 @@ public final class ResultPoller {
     private final LongSupplier nanoTime;
     private final Map<String, List<ResultWait>> waitsByTaskId = new ConcurrentHashMap<>();
     private final Set<String> signalledIds = ConcurrentHashMap.newKeySet();
+    private final NavigableMap<Long, ResultWait> recentWaitsByNumber = new ConcurrentSkipListMap<>();
+    private final AtomicLong lastNumber = new AtomicLong();
+    private long lastNumberInTurn;
     private long nextSlowPollNanos;
     private volatile boolean closed;
 
-    private record ResultWait(CompletableFuture<TaskRecord> future, long sinceNanos) {}
+    private record ResultWait(long number, String taskId, CompletableFuture<TaskRecord> future, long sinceNanos) {}
 
     public ResultPoller(TaskStore store, LongSupplier nanoTime) {
         this.store = store;
@@ -60,20 +76,26 @@ public final class ResultPoller {
      */
     public CompletableFuture<TaskRecord> register(String taskId) {
         CompletableFuture<TaskRecord> future = new CompletableFuture<>();
-        ResultWait wait = new ResultWait(future, nanoTime.getAsLong());
+        ResultWait wait = new ResultWait(lastNumber.incrementAndGet(), taskId, future, nanoTime.getAsLong());
         waitsByTaskId.compute(taskId, (id, known) -> {
             List<ResultWait> taskWaits = known == null ? new CopyOnWriteArrayList<>() : known;
             taskWaits.add(wait);
             return taskWaits;
         });
-        future.whenComplete((record, error) -> waitsByTaskId.computeIfPresent(taskId, (id, taskWaits) -> {
-            taskWaits.remove(wait);
-            return taskWaits.isEmpty() ? null : taskWaits;
-        }));
+        recentWaitsByNumber.put(wait.number(), wait);
+        future.whenComplete((record, error) -> remove(wait));
         if (closed) {
             future.completeExceptionally(stoppedException());
         }
         return future;
+    }
+
+    private void remove(ResultWait wait) {
+        recentWaitsByNumber.remove(wait.number());
+        waitsByTaskId.computeIfPresent(wait.taskId(), (id, taskWaits) -> {
+            taskWaits.remove(wait);
+            return taskWaits.isEmpty() ? null : taskWaits;
+        });
     }
 
     /**
@@ -127,28 +149,71 @@ public final class ResultPoller {
         return !waitsByTaskId.isEmpty();
     }
 
-    /** Reads the states of the awaited tasks, and completes the futures of those that have finished. */
+    /** Reads the states of the awaited tasks whose turn it is, and completes the futures of those that have finished. */
     public void poll() {
         if (waitsByTaskId.isEmpty()) {
             return;
         }
         long now = nanoTime.getAsLong();
-        boolean includesOldWaits = now - nextSlowPollNanos >= 0;
-        if (includesOldWaits) {
+        Set<String> polled = new HashSet<>();
+        pollRecentWaits(polled, now);
+        if (now - nextSlowPollNanos >= 0) {
             nextSlowPollNanos = now + SLOW_POLL_INTERVAL.toNanos();
+            List<String> ids = waitsByTaskId.entrySet().stream()
+                    .filter(entry -> entry.getValue().stream().anyMatch(wait -> !isRecent(wait, now)))
+                    .map(Map.Entry::getKey)
+                    .filter(id -> !polled.contains(id))
+                    .toList();
+            Chunks.of(ids, SUMMARY_CHUNK_SIZE).forEach(chunk -> poll(chunk, now));
         }
-        List<String> ids = waitsByTaskId.entrySet().stream()
-                .filter(entry -> entry.getValue().stream().anyMatch(wait -> includesOldWaits || isRecent(wait, now)))
-                .map(Map.Entry::getKey)
-                .toList();
-        Chunks.of(ids, SUMMARY_CHUNK_SIZE).forEach(chunk -> poll(chunk, now));
+    }
+
+    /** Works like {@link #poll()}, but reads all awaited tasks. */
+    public void pollAll() {
+        long now = nanoTime.getAsLong();
+        Chunks.of(List.copyOf(waitsByTaskId.keySet()), SUMMARY_CHUNK_SIZE).forEach(chunk -> poll(chunk, now));
+    }
+
+    private void pollRecentWaits(Set<String> polled, long now) {
+        recentWaitsByNumber.values().removeIf(wait -> !isRecent(wait, now));
+        // Later waits are left to the next poll. Otherwise a stream of them could keep this poll from ending.
+        NavigableMap<Long, ResultWait> recent = recentWaitsByNumber.headMap(lastNumber.get(), true);
+        Stream<ResultWait> inTurn = Stream.concat(
+                recent.tailMap(lastNumberInTurn, false).values().stream(),
+                recent.headMap(lastNumberInTurn, true).values().stream());
+        lastNumberInTurn = pollWhileTasksFinish(inTurn.iterator(), SUMMARY_CHUNK_SIZE, polled, now);
+        pollWhileTasksFinish(recent.values().iterator(), OUT_OF_TURN_CHUNK_SIZE, polled, now);
+        pollWhileTasksFinish(recent.descendingMap().values().iterator(), OUT_OF_TURN_CHUNK_SIZE, polled, now);
+    }
+
+    /**
+     * Reads chunks of the waits, until a chunk has no finished task.
+     *
+     * @param polled the ids that this poll has read; they are skipped, and the others are added
+     * @return the number of the last wait that was reached, or 0
+     */
+    private long pollWhileTasksFinish(Iterator<ResultWait> waits, int chunkSize, Set<String> polled, long now) {
+        long last = 0;
+        List<String> ids;
+        do {
+            ids = new ArrayList<>();
+            while (ids.size() < chunkSize && waits.hasNext()) {
+                ResultWait wait = waits.next();
+                last = wait.number();
+                if (polled.add(wait.taskId())) {
+                    ids.add(wait.taskId());
+                }
+            }
+        } while (!ids.isEmpty() && poll(ids, now));
+        return last;
     }
 
     private static boolean isRecent(ResultWait wait, long now) {
         return now - wait.sinceNanos() < FAST_POLL_PERIOD.toNanos();
     }
 
-    private void poll(Collection<String> ids, long now) {
+    /** Returns whether one of the tasks has finished. */
+    private boolean poll(Collection<String> ids, long now) {
         Map<String, TaskRecord> found =
                 store.summaries(ids).stream().collect(Collectors.toMap(TaskRecord::id, Function.identity()));
         List<String> finished = new ArrayList<>();
@@ -166,6 +231,7 @@ public final class ResultPoller {
             // The summary existed, so a missing record was deleted or is unreadable. Waiting longer would not help.
             missing.forEach(id -> waitsByTaskId.getOrDefault(id, List.of()).forEach(wait -> fail(wait, id)));
         }
+        return !finished.isEmpty();
     }
 
     private void failUnknown(String id, long now) {

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.hatask.HaException;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.TestWrites;
@@ -24,7 +27,18 @@ class ResultPollerTest {
 
     private final TaskStore store = stores.open();
     private final AtomicLong nanos = new AtomicLong();
-    private final ResultPoller watch = new ResultPoller(store, nanos::get);
+
+    /** The number of ids in each read of summaries. */
+    private final List<Integer> reads = new ArrayList<>();
+
+    private final TaskStore counted = (TaskStore) Proxy.newProxyInstance(
+            TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
+                if (method.getName().equals("summaries")) {
+                    reads.add(((Collection<?>) arguments[0]).size());
+                }
+                return method.invoke(store, arguments);
+            });
+    private final ResultPoller watch = new ResultPoller(counted, nanos::get);
 
     private TaskRecord submit(String id) {
         return store.submit(List.of(
@@ -43,6 +57,91 @@ class ResultPollerTest {
 
         assertThat(first).isCompletedWithValueMatching(end -> end.id().equals("t"));
         assertThat(second).isCompleted();
+    }
+
+    /** Submits tasks whose ids are their positions, and waits for them in that order. */
+    private List<CompletableFuture<TaskRecord>> awaitTasks(int count) {
+        List<TaskRecord> tasks = store.submit(IntStream.range(0, count)
+                .mapToObj(i -> TaskRecord.submitted(
+                        String.valueOf(i), "task", "[]", store.now(), "n1", null, Duration.ZERO, null, 1))
+                .toList());
+        return tasks.stream().map(task -> watch.register(task.id())).toList();
+    }
+
+    private void finishWithoutSignal(int from, int to) {
+        store.change(
+                IntStream.range(from, to).mapToObj(String::valueOf).toList(),
+                task -> Transitions.cancel(task, store.now()));
+    }
+
+    /** Polls as the engine does, ten times a second. */
+    private void poll(int times) {
+        for (int i = 0; i < times; i++) {
+            nanos.addAndGet(Duration.ofMillis(100).toNanos());
+            watch.poll();
+        }
+    }
+
+    @Test
+    void eachPollReadsHundredsOfWaitsInOneStatement() {
+        List<CompletableFuture<TaskRecord>> results = awaitTasks(500);
+        poll(3);
+        finishWithoutSignal(250, 251);
+
+        poll(1);
+
+        assertThat(results.get(250)).isCompleted();
+        assertThat(reads).containsExactly(500, 500, 500, 500);
+    }
+
+    @Test
+    void tenThousandWaitsTakeTurnsWithinTwoSeconds() {
+        List<CompletableFuture<TaskRecord>> results = awaitTasks(10_000);
+        poll(1);
+        finishWithoutSignal(300, 301);
+        reads.clear();
+
+        poll(20);
+
+        assertThat(results.get(300)).isCompleted();
+        assertThat(reads.stream().mapToInt(Integer::intValue).sum()).isLessThan(15_000);
+    }
+
+    @Test
+    void amongManyWaitsTheNextPollFindsTheOldestAndTheNewestResults() {
+        List<CompletableFuture<TaskRecord>> results = awaitTasks(3000);
+        poll(3);
+        finishWithoutSignal(10, 400);
+        finishWithoutSignal(2990, 2991);
+
+        poll(1);
+
+        assertThat(results.subList(10, 400)).allMatch(CompletableFuture::isDone);
+        assertThat(results.get(2990)).isCompleted();
+    }
+
+    @Test
+    void oldWaitsAreReadOnceASecond() {
+        List<CompletableFuture<TaskRecord>> results = awaitTasks(1000);
+        nanos.addAndGet(Duration.ofSeconds(10).toNanos());
+        poll(1);
+        finishWithoutSignal(600, 601);
+        reads.clear();
+
+        poll(10);
+
+        assertThat(results.get(600)).isCompleted();
+        assertThat(reads).containsExactly(500, 500);
+    }
+
+    @Test
+    void aPollOfAllWaitsLeavesNoneForALaterTurn() {
+        List<CompletableFuture<TaskRecord>> results = awaitTasks(1000);
+        finishWithoutSignal(800, 801);
+
+        watch.pollAll();
+
+        assertThat(results.get(800)).isCompleted();
     }
 
     private TaskRecord submitFailed(String id) {
