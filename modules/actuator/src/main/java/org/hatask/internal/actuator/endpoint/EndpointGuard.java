@@ -25,6 +25,17 @@ public final class EndpointGuard {
             name that is not this node's, such as that of a load balancer. Protect the endpoint with a login, or use \
             the node's IP address."}""";
 
+    /** The limit for the body of a command, whose parameters are all short. */
+    static final int MAX_BODY_BYTES = 64 * 1024;
+
+    /** How much of a refused body is read and discarded, before the server may close the connection. */
+    static final long MAX_DISCARDED_BYTES = 128 * 1024 * 1024L;
+
+    /** The JSON body of the status 413. */
+    static final String TOO_LARGE = """
+            {"message": "The command was refused, because its body is larger than the limit of 64 KiB. Nothing was \
+            changed. Send only the parameters of the command."}""";
+
     /** Headers that identify a proxied request. */
     private static final Set<String> PROXY_HEADERS =
             Set.of("forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip", "via");

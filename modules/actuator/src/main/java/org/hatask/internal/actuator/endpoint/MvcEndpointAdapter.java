@@ -8,6 +8,8 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
@@ -60,7 +62,12 @@ public final class MvcEndpointAdapter extends AbstractHandlerMethodAdapter {
     @Override
     protected @Nullable ModelAndView handleInternal(
             HttpServletRequest request, HttpServletResponse response, HandlerMethod handler) throws Exception {
-        ResponseEntity<?> result = invoke(handler, request);
+        byte[] body = readWithinLimit(request);
+        if (body == null) {
+            refuseLargeBody(request, response);
+            return null;
+        }
+        ResponseEntity<?> result = invoke(handler, request, body);
         response.setStatus(result.getStatusCode().value());
         if (result.hasBody()) {
             // The mapping has selected the endpoint's media types that the client accepts.
@@ -75,10 +82,44 @@ public final class MvcEndpointAdapter extends AbstractHandlerMethodAdapter {
         return null;
     }
 
-    private static ResponseEntity<?> invoke(HandlerMethod handler, HttpServletRequest request) throws Exception {
+    /** Returns the body, or null if the body is too large. A request need not declare its length. */
+    private static byte @Nullable [] readWithinLimit(HttpServletRequest request) throws IOException {
+        if (request.getContentLengthLong() > EndpointGuard.MAX_BODY_BYTES) {
+            return null;
+        }
+        byte[] body = request.getInputStream().readNBytes(EndpointGuard.MAX_BODY_BYTES + 1);
+        return body.length > EndpointGuard.MAX_BODY_BYTES ? null : body;
+    }
+
+    /**
+     * Responds at once, and then discards the body. Many clients read the response only after they have sent the whole body, and Tomcat
+     * would reset their connection after 2 MB.
+     */
+    private static void refuseLargeBody(HttpServletRequest request, HttpServletResponse response) throws IOException {
+        byte[] message = EndpointGuard.TOO_LARGE.getBytes(StandardCharsets.UTF_8);
+        response.setStatus(HttpServletResponse.SC_REQUEST_ENTITY_TOO_LARGE);
+        response.setContentType(APPLICATION_JSON_VALUE);
+        response.setContentLength(message.length);
+        response.getOutputStream().write(message);
+        response.flushBuffer();
+        try {
+            InputStream body = request.getInputStream();
+            byte[] buffer = new byte[8192];
+            long discarded = 0;
+            int read;
+            while (discarded < EndpointGuard.MAX_DISCARDED_BYTES && (read = body.read(buffer)) >= 0) {
+                discarded += read;
+            }
+        } catch (IOException e) {
+            log.debug("The client has stopped sending a refused command", e);
+        }
+    }
+
+    private static ResponseEntity<?> invoke(HandlerMethod handler, HttpServletRequest request, byte[] body)
+            throws Exception {
         try {
             Object result = new InvocableHandlerMethod(handler)
-                    .invokeForRequest(new ServletWebRequest(request), null, request, readBody(request));
+                    .invokeForRequest(new ServletWebRequest(request), null, request, parse(body));
             return result instanceof ResponseEntity<?> entity ? entity : ResponseEntity.ok(result);
         } catch (JsonProcessingException e) {
             return error(
@@ -93,8 +134,8 @@ public final class MvcEndpointAdapter extends AbstractHandlerMethodAdapter {
         }
     }
 
-    private static Map<String, String> readBody(HttpServletRequest request) throws IOException {
-        try (JsonParser parser = EndpointJson.MAPPER.obtain().createParser(request.getInputStream())) {
+    private static Map<String, String> parse(byte[] body) throws IOException {
+        try (JsonParser parser = EndpointJson.MAPPER.obtain().createParser(body)) {
             return parser.nextToken() == null
                     ? Map.of()
                     : Objects.requireNonNullElse(
