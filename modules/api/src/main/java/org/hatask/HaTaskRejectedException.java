@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>All nodes were busy until too little time was left for the task.
+ *   <li>The waiting calls of the node hold an eighth of its heap, and the caller cannot wait, or has waited until the timeout.
  *   <li>No node has a task with this name and signature.
  *   <li>The task has {@link OffRole#REJECT}, and the calling node does not have the role.
  *   <li>The call would block an event loop or cause a deadlock.

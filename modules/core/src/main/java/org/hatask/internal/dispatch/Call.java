@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param keys the keys that determine the order of the call
  * @param depth how many tasks enclose the call
  * @param callerThread the id of the thread that has made the call
- * @param callerRemaining the remaining time of the calling task, or null if the caller is not a task
+ * @param callerRemaining the remaining time of the calling task when it made the call, or null if the caller is not a task
+ * @param memoryWait how long the caller has waited for {@link CallMemory}, which counts towards the timeout
  */
 record Call(
         TaskDefinition task,
@@ -34,7 +35,8 @@ record Call(
         CallKeys keys,
         int depth,
         long callerThread,
-        @Nullable Duration callerRemaining) {
+        @Nullable Duration callerRemaining,
+        Duration memoryWait) {
 
     /** Returns whether a task has made the call. */
     boolean isNested() {

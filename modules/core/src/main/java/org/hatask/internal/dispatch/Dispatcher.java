@@ -15,12 +15,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.hatask.HaException;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.TaskContext;
+import org.hatask.internal.attempt.ArgumentSource;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver;
@@ -52,8 +54,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Carries out the calls of tasks that this node makes, except durable tasks. For each call, an {@link Execution}
  * decides on the next action, such as sending an attempt to a node or waiting, and this class performs the action. The
- * caller of a synchronous task blocks meanwhile. A call of a task that returns a future holds no thread. The task's
- * method always runs on a thread of a {@link TaskExecutor}, on this node or on another. Thread-safe.
+ * caller of a synchronous task blocks meanwhile. A call of a task that returns a future holds no thread, once the
+ * {@link CallMemory} has admitted it. The task's method always runs on a thread of a {@link TaskExecutor}, on this node
+ * or on another. Thread-safe.
  */
 public final class Dispatcher implements AutoCloseable {
 
@@ -65,6 +68,7 @@ public final class Dispatcher implements AutoCloseable {
     private final NodeLoads loads;
     private final Callbacks callbacks;
     private final ValueCopier copier;
+    private final CallMemory memory;
     private final TaskObserver observer;
     private final CallEnvironment environment;
     private final Map<String, TaskCallState> statesByTask = new ConcurrentHashMap<>();
@@ -94,11 +98,28 @@ public final class Dispatcher implements AutoCloseable {
     /** The state that all calls of one task share. */
     private record TaskCallState(RetryPolicy retry, TaskStatistics statistics) {}
 
+    /** The values that a call has captured from its caller, and their memory. */
+    private record Input(
+            String taskId,
+            ValueCopier.ArgumentSnapshot arguments,
+            String context,
+            int depth,
+            CallMemory.Reservation memory)
+            implements ArgumentSource {
+
+        @Override
+        public @Nullable Object[] get() {
+            memory.onLocalStart();
+            return arguments.get();
+        }
+    }
+
     /**
      * @param loads counts this node's attempts on other nodes
      * @param callbacks runs the later actions of asynchronous calls, and the callbacks on their futures
      * @param observer is notified of every call
      * @param copier copies the arguments and results of local attempts
+     * @param maxHeap the largest size of the heap in bytes, of which the waiting calls may hold an eighth
      */
     public Dispatcher(
             ClusterState cluster,
@@ -109,13 +130,15 @@ public final class Dispatcher implements AutoCloseable {
             NodeLoads loads,
             Callbacks callbacks,
             TaskObserver observer,
-            ValueCopier copier) {
+            ValueCopier copier,
+            long maxHeap) {
         this.cluster = cluster;
         this.executor = executor;
         this.transport = transport;
         this.loads = loads;
         this.callbacks = callbacks;
         this.copier = copier;
+        this.memory = new CallMemory(maxHeap / 8, cluster::isStartupThread);
         this.observer = observer;
         this.idPrefix = cluster.view().self().incarnation() + "-";
         CallQueues queues = new CallQueues(routing.verdict().breakers(), System::nanoTime);
@@ -149,45 +172,59 @@ public final class Dispatcher implements AutoCloseable {
      * @throws Throwable the exception of the task's method, or an {@link org.hatask.HaException}
      */
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) throws Throwable {
-        int depth = checkedDepth(task);
-        ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
-        String context = executor.callerContext().capture(task.name());
-        TaskCallState state = stateOf(task);
-        if (task.placement().role() == Role.ALL) {
-            callAll(task, state, arguments, snapshot, context, depth);
-            return null;
-        }
-        Execution execution = newExecution(task, state, arguments, context, depth);
         Runnable finished = register();
+        Input input = null;
         try {
-            return call(execution, task, state, snapshot);
+            input = capture(task, arguments);
+            TaskCallState state = stateOf(task);
+            if (task.placement().role() == Role.ALL) {
+                callAll(task, state, arguments, input);
+                return null;
+            }
+            Execution execution = newExecution(task, state, arguments, input);
+            try {
+                return call(execution, task, state, input);
+            } finally {
+                // Has no effect if the call has finished regularly.
+                execution.abandon();
+            }
         } finally {
+            if (input != null) {
+                input.memory().close();
+            }
             finished.run();
-            // Has no effect if the call has finished regularly.
-            execution.abandon();
+        }
+    }
+
+    /** Waits for memory if necessary, and copies the caller's values. The caller must close the reservation. */
+    private Input capture(TaskDefinition task, @Nullable Object[] arguments) {
+        int depth = checkedDepth(task);
+        String taskId = idPrefix + ids.next();
+        CallMemory.Reservation reservation = memory.reserve(task, taskId, depth);
+        try {
+            ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
+            String context = executor.callerContext().capture(task.name());
+            reservation.resize(snapshot.size() + context.length());
+            return new Input(taskId, snapshot, context, depth, reservation);
+        } catch (Throwable e) {
+            reservation.close();
+            throw e;
         }
     }
 
     /** Runs one pinned execution for each member in parallel. Observers and statistics count the whole as one call. */
-    private void callAll(
-            TaskDefinition task,
-            TaskCallState state,
-            @Nullable Object[] arguments,
-            ValueCopier.ArgumentSnapshot snapshot,
-            String context,
-            int depth) {
-        String taskId = idPrefix + ids.next();
+    private void callAll(TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, Input input) {
+        String taskId = input.taskId();
         long startNanos = System.nanoTime();
         CallObserver observed = observer.callStarted(task, taskId);
         AllNodesCall call = new AllNodesCall();
-        Runnable finished = register();
         Throwable error = null;
         try {
             for (Node member : awaitMembers(task, taskId)) {
-                Call pinned = newCall(task, taskId, state, arguments, context, depth);
+                Call pinned = newCall(task, state, arguments, input);
                 Target target = new PinnedTarget(pinned, member, environment);
                 Execution execution = new Execution(pinned, target, observed.forMember(), environment);
-                AsyncCall part = new AsyncCall(task, state, snapshot, execution, context);
+                AsyncCall part = new AsyncCall(task, state, input, execution);
                 call.add(member, execution, part.result);
                 part.advance();
             }
@@ -196,7 +233,6 @@ public final class Dispatcher implements AutoCloseable {
             error = e;
             throw e;
         } finally {
-            finished.run();
             long now = System.nanoTime();
             observed.finished(call.result(error), error, now - startNanos);
             state.statistics().recordCall(now, now - startNanos, error != null, call.attempts());
@@ -269,15 +305,15 @@ public final class Dispatcher implements AutoCloseable {
         return depth;
     }
 
-    private @Nullable Object call(
-            Execution execution, TaskDefinition task, TaskCallState state, ValueCopier.ArgumentSnapshot arguments)
+    private @Nullable Object call(Execution execution, TaskDefinition task, TaskCallState state, Input input)
             throws Throwable {
         while (true) {
             Action action = execution.next();
             if (action instanceof Action.NodeRequest request) {
-                CompletableFuture<Outcome> pending = start(request, arguments, new CompletableFuture<>());
+                CompletableFuture<Outcome> pending = start(request, input, new CompletableFuture<>());
                 execution.onOutcome(request.node(), normalize(request, await(request.attempt(), pending)));
             } else if (action instanceof Action.Wait wait) {
+                input.memory().onWait();
                 await(task, wait);
             } else if (action instanceof Action.Return finished) {
                 record(state, false, execution);
@@ -379,23 +415,30 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /**
-     * Starts a call of a method that returns a future, without blocking. Cancelling the future stops the attempt. Completing the future
-     * only withdraws an attempt that still waits for a slot. A running attempt keeps its slot, and its timeout still counts against its node.
+     * Starts a call of a method that returns a future, and blocks only to wait for {@link CallMemory}. Cancelling the future stops the
+     * attempt. Completing the future only withdraws an attempt that still waits for a slot. A running attempt keeps its slot, and its
+     * timeout still counts against its node.
      */
     public CompletableFuture<@Nullable Object> callAsync(TaskDefinition task, @Nullable Object[] arguments) {
+        Runnable finished = register();
+        Input input = null;
         AsyncCall call;
         try {
-            int depth = checkedDepth(task);
-            ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
-            String context = executor.callerContext().capture(task.name());
+            input = capture(task, arguments);
             TaskCallState state = stateOf(task);
-            call = new AsyncCall(task, state, snapshot, newExecution(task, state, arguments, context, depth), context);
-        } catch (RuntimeException e) {
+            call = new AsyncCall(task, state, input, newExecution(task, state, arguments, input));
+        } catch (Throwable e) {
+            if (input != null) {
+                input.memory().close();
+            }
+            finished.run();
+            if (!(e instanceof RuntimeException)) {
+                throw e;
+            }
             CompletableFuture<@Nullable Object> refused = new ContextFuture<>(callbacks.forFutureOf(task));
             refused.completeExceptionally(FutureFailures.wrap(e));
             return refused;
         }
-        Runnable finished = register();
         ContextFuture.whenDone(call.result, (value, error) -> finished.run());
         OpenCalls.cancelOnStop(call.result, () -> call.giveUp(Interest.STOPPED));
         call.advance();
@@ -412,6 +455,44 @@ public final class Dispatcher implements AutoCloseable {
         STOPPED
     }
 
+    /** The future of an {@link AsyncCall}. Gives up before it completes, because a callback would run after those of the application, which may block. */
+    private static final class Result extends ContextFuture<@Nullable Object> {
+
+        /** Null after the completion, so that a list of futures does not keep the arguments of finished calls. */
+        private volatile @Nullable AsyncCall call;
+
+        Result(AsyncCall call, @Nullable Callbacks callbacks) {
+            super(callbacks);
+            this.call = call;
+        }
+
+        @Override
+        public boolean complete(@Nullable Object value) {
+            return end(Interest.COMPLETED, () -> super.complete(value));
+        }
+
+        @Override
+        public boolean completeExceptionally(Throwable error) {
+            return end(Interest.COMPLETED, () -> super.completeExceptionally(error));
+        }
+
+        @Override
+        public boolean cancel(boolean mayInterruptIfRunning) {
+            return end(Interest.CANCELLED, () -> super.cancel(mayInterruptIfRunning));
+        }
+
+        private boolean end(Interest how, BooleanSupplier completion) {
+            AsyncCall open = call;
+            if (open == null) {
+                return completion.getAsBoolean();
+            }
+            open.giveUp(how);
+            boolean completed = open.input.memory().closeAndComplete(completion);
+            call = null;
+            return completed;
+        }
+    }
+
     /**
      * A call that holds no thread while waiting. The actions run in sequence, so only one thread uses this object at a
      * time.
@@ -419,39 +500,13 @@ public final class Dispatcher implements AutoCloseable {
     private final class AsyncCall {
 
         private final TaskCallState state;
-        private final ValueCopier.ArgumentSnapshot arguments;
+        private final Input input;
         private final Execution execution;
 
         /** Runs the later actions, the last of which runs the callbacks on the result. */
         private final Executor continuation;
 
         private final CompletableFuture<@Nullable Object> result;
-
-        /** Gives up before it completes. A callback would run after those of the application, which may block. */
-        private final class Result extends ContextFuture<@Nullable Object> {
-
-            Result(TaskDefinition task) {
-                super(callbacks.forFutureOf(task));
-            }
-
-            @Override
-            public boolean complete(@Nullable Object value) {
-                giveUp(Interest.COMPLETED);
-                return super.complete(value);
-            }
-
-            @Override
-            public boolean completeExceptionally(Throwable error) {
-                giveUp(Interest.COMPLETED);
-                return super.completeExceptionally(error);
-            }
-
-            @Override
-            public boolean cancel(boolean mayInterruptIfRunning) {
-                giveUp(Interest.CANCELLED);
-                return super.cancel(mayInterruptIfRunning);
-            }
-        }
 
         /** The pending attempt or query, which is cancelled together with the call. */
         private volatile @Nullable CompletableFuture<Outcome> pendingOutcome;
@@ -461,17 +516,12 @@ public final class Dispatcher implements AutoCloseable {
 
         private volatile Interest interest = Interest.WAITS;
 
-        AsyncCall(
-                TaskDefinition task,
-                TaskCallState state,
-                ValueCopier.ArgumentSnapshot arguments,
-                Execution execution,
-                String context) {
+        AsyncCall(TaskDefinition task, TaskCallState state, Input input, Execution execution) {
             this.state = state;
-            this.arguments = arguments;
+            this.input = input;
             this.execution = execution;
-            this.result = new Result(task);
-            this.continuation = callbacks.forCurrentCaller(context);
+            this.continuation = callbacks.forCurrentCaller(input.context());
+            this.result = new Result(this, callbacks.forFutureOf(task));
         }
 
         void giveUp(Interest how) {
@@ -522,8 +572,9 @@ public final class Dispatcher implements AutoCloseable {
             if (action instanceof Action.NodeRequest request) {
                 CompletableFuture<Void> recall = new CompletableFuture<>();
                 withdrawal = recall;
-                return awaitOutcome(request, start(request, arguments, recall));
+                return awaitOutcome(request, start(request, input, recall));
             } else if (action instanceof Action.Wait wait) {
+                input.memory().onWait();
                 CompletableFuture<?> wakeUp = wakeUp(state, wait);
                 withdrawal = wakeUp;
                 withdrawIfUnwanted();
@@ -577,49 +628,46 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private Execution newExecution(
-            TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, String context, int depth) {
-        String taskId = idPrefix + ids.next();
-        Call call = newCall(task, taskId, state, arguments, context, depth);
+            TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, Input input) {
+        Call call = newCall(task, state, arguments, input);
         return new Execution(
-                call, new BalancedTarget(call, environment), observer.callStarted(task, taskId), environment);
+                call, new BalancedTarget(call, environment), observer.callStarted(task, call.id()), environment);
     }
 
-    private Call newCall(
-            TaskDefinition task,
-            String taskId,
-            TaskCallState state,
-            @Nullable Object[] arguments,
-            String context,
-            int depth) {
+    private Call newCall(TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, Input input) {
         environment.routing().budget().recordCall();
-        Duration callerRemaining =
-                TaskContext.find().map(TaskContext::remaining).orElse(null);
+        Duration waited = input.memory().waited();
+        Duration callerRemaining = TaskContext.find()
+                .map(caller -> caller.remaining().plus(waited))
+                .orElse(null);
         String orderKey = task.placement().role() == Role.MASTER ? task.flow().key(arguments) : null;
         boolean localOnly = task.placement().offRole() != OffRole.FORWARD;
         return new Call(
                 task,
-                taskId,
+                input.taskId(),
                 state.retry(),
-                context,
+                input.context(),
                 localOnly,
                 task.placement().balance().key(arguments),
                 Nesting.keysOfNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),
-                depth,
+                input.depth(),
                 Thread.currentThread().getId(),
-                callerRemaining);
+                callerRemaining,
+                waited);
     }
 
     /** @param recall asks for the attempt back when it completes. The node then refuses the attempt if that still waits for a slot */
-    private CompletableFuture<Outcome> start(
-            Action.NodeRequest request, ValueCopier.ArgumentSnapshot arguments, CompletableFuture<Void> recall) {
+    private CompletableFuture<Outcome> start(Action.NodeRequest request, Input input, CompletableFuture<Void> recall) {
+        input.memory().onWait();
         Attempt attempt = request.attempt();
         if (request instanceof Action.QueryOutcome query) {
             return transport.queryOutcome(query.node(), attempt, query.callId());
         }
         if (!isSelf(request.node())) {
-            return loads.track(request.node(), transport.send(request.node(), attempt, arguments.serialized(), recall));
+            byte[] arguments = input.arguments().serialized();
+            return loads.track(request.node(), transport.send(request.node(), attempt, arguments, recall));
         }
-        CompletableFuture<Outcome> outcome = executor.submitLocal(attempt, arguments);
+        CompletableFuture<Outcome> outcome = executor.submitLocal(attempt, input);
         recall.thenRun(() -> executor.attempts().handBack(attempt.taskId(), attempt.number()));
         return outcome;
     }
@@ -659,10 +707,11 @@ public final class Dispatcher implements AutoCloseable {
                 task.name(), name -> new TaskCallState(RetryPolicy.forCalls(task.retry()), new TaskStatistics()));
     }
 
-    /** Fails the calls that are still waiting for a node, because this node has left the cluster. */
+    /** Fails the calls that are still waiting for memory or for a node, because this node has left the cluster. */
     @Override
     public void close() {
         stopped = true;
+        memory.close();
         waits.forEach(wait -> wait.complete(null));
     }
 }

@@ -59,15 +59,15 @@ final class Execution {
         this.target = target;
         this.environment = environment;
         this.now = environment.nanoTime().getAsLong();
-        this.startedNanos = now;
+        this.startedNanos = now - call.memoryWait().toNanos();
         this.selector = new NodeSelector(
                 call.task(), target, history, environment.routing().verdict());
         this.retries = new RetryRules(
                 call, target, selector, history, environment.routing().budget());
         this.lostNodes = new LostNodes(call, environment);
         this.reporter = new CallReporter(call, target, observer, environment);
-        this.turn = call.task().flow().isOrdered() ? new KeyTurn(call, environment, now) : null;
-        startSearch(now, deadlineFrom(now), now);
+        this.turn = call.task().flow().isOrdered() ? new KeyTurn(call, environment, startedNanos) : null;
+        startSearch(now, deadlineFrom(startedNanos), startedNanos);
     }
 
     /** Returns whether the execution is one part of an {@link AllNodesCall}. */

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
-import org.hatask.internal.attempt.ArgumentSource;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskCodec;
@@ -27,14 +26,19 @@ public record ValueCopier(TaskCodec codec) {
      */
     public ArgumentSnapshot snapshot(TaskDefinition task, @Nullable Object[] original) {
         boolean immutable = Arrays.stream(original).allMatch(codec::isImmutable);
-        return new ArgumentSnapshot(task, original, immutable ? null : codec.writeArguments(task, original));
+        return immutable
+                ? new ArgumentSnapshot(task, original, null)
+                : new ArgumentSnapshot(task, new Object[0], codec.writeArguments(task, original));
     }
 
     /** The arguments of one call. Every attempt receives them in the state that they had when the call was made. */
-    public final class ArgumentSnapshot implements ArgumentSource {
+    public final class ArgumentSnapshot {
 
         private final TaskDefinition task;
+
+        /** Empty unless the arguments are immutable, so that a waiting call keeps only its copy. */
         private final @Nullable Object[] original;
+
         private volatile byte @Nullable [] serialized;
         private final boolean immutable;
 
@@ -43,6 +47,16 @@ public record ValueCopier(TaskCodec codec) {
             this.original = original;
             this.serialized = serialized;
             this.immutable = serialized == null;
+        }
+
+        /** Estimates the bytes that the snapshot holds. Of the immutable values, only a string can be large. */
+        long size() {
+            byte[] json = serialized;
+            long size = json == null ? 0 : json.length;
+            for (Object argument : original) {
+                size += argument instanceof String text ? text.length() : 0;
+            }
+            return size;
         }
 
         /** Returns the serialized arguments, for an attempt on another node. */
@@ -60,7 +74,6 @@ public record ValueCopier(TaskCodec codec) {
          *
          * @throws CodecException if deserialization fails, as on another node
          */
-        @Override
         public @Nullable Object[] get() {
             return immutable ? original : codec.readArguments(task, serialized());
         }

@@ -174,7 +174,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 loads,
                 callbacks,
                 observer,
-                new ValueCopier(codec));
+                new ValueCopier(codec),
+                Runtime.getRuntime().maxMemory());
 
         cluster.state().addObserver(idleSleep::wake);
         cluster.state().addListener((before, after) -> {

@@ -138,7 +138,8 @@ class DispatcherTest {
                         CallerContext.NONE,
                         TaskObserver.NONE),
                 recorder,
-                new ValueCopier(Tasks.CODEC));
+                new ValueCopier(Tasks.CODEC),
+                Long.MAX_VALUE);
     }
 
     @AfterEach

@@ -29,6 +29,15 @@ class ExecutionDeadlineTest extends ExecutionFixture {
     }
 
     @Test
+    void theWaitForMemoryCountsTowardsTheTimeout() {
+        memoryWait = Duration.ofSeconds(3);
+
+        assertThat(timeLeft(tried(execution("any").next()))).hasSeconds(7);
+        assertThat(timeLeft(tried(execution("any", false, Duration.ofSeconds(4)).next())))
+                .hasSeconds(1);
+    }
+
+    @Test
     void noAttemptOutlivesTheTaskThatCalls() {
         Execution execution = execution("retried", false, Duration.ofSeconds(4));
         Action.SendAttempt first = tried(execution.next());

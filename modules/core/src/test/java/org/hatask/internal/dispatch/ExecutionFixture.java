@@ -148,6 +148,8 @@ abstract class ExecutionFixture {
     @Nullable
     Long lastStop;
 
+    Duration memoryWait = Duration.ZERO;
+
     Execution execution(String method) {
         return execution(method, false, null);
     }
@@ -174,7 +176,8 @@ abstract class ExecutionFixture {
                 CallKeys.NONE,
                 depth,
                 1,
-                callerRemaining);
+                callerRemaining,
+                memoryWait);
     }
 
     CallEnvironment environment() {

@@ -70,7 +70,7 @@ public final class SimulatedDispatcher {
     public CompletableFuture<Boolean> call(TaskDefinition task, Transport transport) {
         String id = environment.view().get().self().id() + "-" + ++calls;
         Call call =
-                new Call(task, id, RetryPolicy.forCalls(task.retry()), "", false, null, CallKeys.NONE, 0, calls, null);
+                new Call(task, id, RetryPolicy.forCalls(task.retry()), "", false, null, CallKeys.NONE, 0, calls, null, Duration.ZERO);
         environment.routing().budget().recordCall();
         CompletableFuture<Boolean> succeeded = new CompletableFuture<>();
         advance(

@@ -80,7 +80,8 @@ class OutcomeQueryTest {
                 new NodeLoads(a::node, a.tasks.executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
                 new Callbacks(threads, getClass().getClassLoader(), CallerContext.NONE, TaskObserver.NONE),
                 TaskObserver.NONE,
-                new ValueCopier(new TestTasks.Codec()));
+                new ValueCopier(new TestTasks.Codec()),
+                Long.MAX_VALUE);
         // Wait for an open link. On a busy machine, class loading for the first link may exceed the connect timeout.
         await().until(() -> TestTasks.get(a.transport.send(
                         behindProxy,

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
 /** Measures fan-outs on two nodes: beside a weak node, while the second node starts, and with empty methods over a slow link. */
 public final class SlotsBenchmark implements AutoCloseable {
 
-    private static final List<String> SCENARIOS = List.of("weak-node", "new-node", "empty");
+    private static final List<String> SCENARIOS = List.of("weak-node", "new-node", "empty", "backlog");
     private static final String COMMAND = "slots-node";
     private static final int TIMES_WEAKER = 4;
     private static final Duration ROUND_TRIP = Duration.ofMillis(2);
@@ -123,6 +123,7 @@ public final class SlotsBenchmark implements AutoCloseable {
                 switch (scenario) {
                     case "weak-node" -> benchmark.measureWeakNode(scenario);
                     case "new-node" -> benchmark.measureNewNode(scenario);
+                    case "backlog" -> benchmark.measureBacklog();
                     default -> benchmark.measureEmptyCalls();
                 }
             }
@@ -166,6 +167,17 @@ public final class SlotsBenchmark implements AutoCloseable {
             figures.add(scenario, SECONDS, seconds(first.readResponse()));
             figures.add(scenario, IDEAL, joinedAfter + (alone - joinedAfter) / 2);
             figures.add(scenario, ALONE, alone);
+        }
+    }
+
+    /** The larger loads fit into the heap only because the caller waits for memory. */
+    private void measureBacklog() throws Exception {
+        ChildProcess node = closeLater(ChildProcess.start(options.javaOptions.withDefaults("-Xmx256m"), COMMAND));
+        node.request(startCommand());
+        for (int round = 0; round < options.rounds; round++) {
+            for (String load : List.of("array 40", "array 400", "queued 30000", "queued 300000")) {
+                figures.add("backlog, " + load, SECONDS, seconds(node.request(load)));
+            }
         }
     }
 

@@ -29,6 +29,8 @@ public final class SlotsNode {
     static final int SLEEP_SLOTS = 4;
     static final int SLEEP_MILLIS = 400;
 
+    private static final byte[] SHARED_ARRAY = new byte[1 << 20];
+
     private ConfigurableApplicationContext context;
 
     private SlotsNode() {}
@@ -56,6 +58,17 @@ public final class SlotsNode {
         @HaTask(slots = SLEEP_SLOTS)
         public CompletableFuture<Void> sleep() throws InterruptedException {
             Thread.sleep(SLEEP_MILLIS);
+            return CompletableFuture.completedFuture(null);
+        }
+
+        @HaTask(slots = 1)
+        public CompletableFuture<Integer> array(byte[] values) throws InterruptedException {
+            Thread.sleep(10);
+            return CompletableFuture.completedFuture(values.length);
+        }
+
+        @HaTask(slots = 1)
+        public CompletableFuture<Void> queued() {
             return CompletableFuture.completedFuture(null);
         }
 
@@ -97,6 +110,8 @@ public final class SlotsNode {
             futures[i] = switch (task) {
                 case "compute" -> tasks.compute();
                 case "sleep" -> tasks.sleep();
+                case "array" -> tasks.array(SHARED_ARRAY);
+                case "queued" -> tasks.queued();
                 case "empty" -> tasks.empty();
                 default -> throw new IllegalArgumentException("'" + task + "' is not a known task.");
             };
