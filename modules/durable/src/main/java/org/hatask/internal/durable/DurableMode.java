@@ -35,8 +35,8 @@ interface DurableMode {
     /** Throws if a submission of the current thread, which has no {@link #staging}, was meant as the child of a batch. */
     default void refuseLostChild() {}
 
-    /** Wakes a node for these tasks, unless they are delayed or paused. Called after the commit. */
-    void onSubmitted(List<TaskRecord> tasks);
+    /** Wakes a node for new tasks that are due, unless they are paused. Called after the commit, with the name of each task. */
+    void onSubmitted(List<String> dueTasks);
 
     /** Notifies the pollers after an operator or the application has changed a stored task. */
     void onChanged(TaskRecord task);

@@ -282,11 +282,12 @@ class DurableRuntime implements DurableMode {
     // The events that give the jobs a reason to run
 
     @Override
-    public void onSubmitted(List<TaskRecord> tasks) {
-        tasks.stream()
-                .filter(task ->
-                        task.isDue(task.submittedAt()) && !watch.backlog().isPaused(task.task()))
-                .forEach(task -> announce(task.task()));
+    public void onSubmitted(List<String> dueTasks) {
+        for (String task : dueTasks) {
+            if (!watch.backlog().isPaused(task)) {
+                announce(task);
+            }
+        }
     }
 
     private void announce(String task) {

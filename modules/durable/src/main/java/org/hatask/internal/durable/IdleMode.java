@@ -50,7 +50,7 @@ class IdleMode implements DurableMode {
     }
 
     @Override
-    public void onSubmitted(List<TaskRecord> tasks) {}
+    public void onSubmitted(List<String> dueTasks) {}
 
     @Override
     public void onChanged(TaskRecord task) {}

@@ -124,10 +124,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
         try {
             TaskStore store = access.store();
             List<TaskRecord> records = toRecords(submissions, ids, store.now());
-            Runnable onStored = () -> {
-                mode.get().onSubmitted(records);
-                stored.run();
-            };
+            Runnable onStored = afterStoring(records, stored);
             KeyOwnerCheck owners = ownerCheck(submissions, ids);
             if (Transaction.isOpen() && !store.joinsTransaction()) {
                 records.forEach(store::requireStorable);
@@ -140,7 +137,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
                 return expected;
             }
             List<TaskRecord> storedRecords = write(store, submissions, records, owners, false);
-            Transaction.afterJoinedWrite(() -> describe(submissions, ids), onStored, notStored);
+            Transaction.afterJoinedWrite(describeLater(submissions, ids), onStored, notStored);
             return storedRecords;
         } catch (RuntimeException e) {
             Transaction.logIfSwallowed(describe(submissions, ids), e);
@@ -174,10 +171,23 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             TaskRecord expected = Optional.ofNullable(record.idempotencyKey())
                     .flatMap(key -> store.findWithoutValues(record.task(), key))
                     .orElse(record);
-            return deferred(
-                    submissions, records, List.of(expected), () -> mode.get().onSubmitted(records), reason -> {});
+            return deferred(submissions, records, List.of(expected), afterStoring(records, () -> {}), reason -> {});
         });
         return true;
+    }
+
+    /** Returns the callback that wakes a node. It keeps no record, because a long transaction would otherwise hold all of its arguments. */
+    private Runnable afterStoring(List<TaskRecord> records, Runnable stored) {
+        List<String> dueTasks = new ArrayList<>(records.size());
+        for (TaskRecord record : records) {
+            if (record.isDue(record.submittedAt())) {
+                dueTasks.add(record.task());
+            }
+        }
+        return () -> {
+            mode.get().onSubmitted(dueTasks);
+            stored.run();
+        };
     }
 
     /** @param expected for each record, the earlier task with its idempotency key, or else the record itself */
@@ -212,8 +222,17 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
     }
 
     private static String describe(List<Submission> submissions, List<String> ids) {
-        return IntStream.range(0, Math.min(ids.size(), MAX_LISTED_TASKS))
-                .mapToObj(i -> submissions.get(i).call().task().name() + " " + ids.get(i))
+        return describeLater(submissions, ids).get();
+    }
+
+    /** Returns a supplier that keeps only names and ids. */
+    private static Supplier<String> describeLater(List<Submission> submissions, List<String> ids) {
+        String[] names = new String[Math.min(ids.size(), MAX_LISTED_TASKS)];
+        for (int i = 0; i < names.length; i++) {
+            names[i] = submissions.get(i).call().task().name();
+        }
+        return () -> IntStream.range(0, names.length)
+                .mapToObj(i -> names[i] + " " + ids.get(i))
                 .collect(Collectors.joining(
                         ", ",
                         "the submission of task ",
