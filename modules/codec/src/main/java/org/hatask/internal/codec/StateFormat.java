@@ -94,7 +94,11 @@ public final class StateFormat {
     }
 
     private StateFormat(
-            int maxLength, int maxPayload, Collection<String> packages, ShapeSelector shapes, Predicate<Object> isBean) {
+            int maxLength,
+            int maxPayload,
+            Collection<String> packages,
+            ShapeSelector shapes,
+            Predicate<Object> isBean) {
         this.shapes = shapes;
         this.isBean = isBean;
         this.maxLength = maxLength;
@@ -617,9 +621,11 @@ public final class StateFormat {
 
         private ValueCodecException translate(Throwable e) {
             if (e instanceof StateWriter.OutputTooLongException && maxPayload > 0) {
-                return new ValueCodecException("the serialized data is too large for the task store, which takes at most "
-                        + maxPayload + " characters (ha.task-store.max-payload), enough for a byte[] of "
-                        + (maxPayload - 256) / 4 * 3 + " bytes; store large data elsewhere and pass a reference");
+                return new ValueCodecException(
+                        "the serialized data is too large for the task store, which takes at most "
+                                + maxPayload + " characters (ha.task-store.max-payload), enough for a byte[] of "
+                                + (maxPayload - 256) / 4 * 3
+                                + " bytes; store large data elsewhere and pass a reference");
             }
             if (e instanceof StateWriter.OutputTooLongException) {
                 // The names around the array need some room, and Base64 takes four characters for three bytes.

@@ -138,7 +138,8 @@ public class TaskCodec {
         return new TaskFormats(
                 task.isDurable() ? argumentFormat.forStore() : argumentFormat,
                 task.isDurable() ? resultFormat.forStore() : resultFormat,
-                storeFormat.values(Map.of("checkpoint", Object.class), declaringClass, signature)
+                storeFormat
+                        .values(Map.of("checkpoint", Object.class), declaringClass, signature)
                         .forStore(),
                 format.values(error, declaringClass, signature));
     }
@@ -433,7 +434,8 @@ public class TaskCodec {
         List<Type> declared = signature(task);
         declared.add(type);
         try {
-            return storeFormat.values(
+            return storeFormat
+                    .values(
                             Map.of("result", Object.class),
                             task.signature().method().getDeclaringClass(),
                             declared)
@@ -453,8 +455,8 @@ public class TaskCodec {
      */
     public @Nullable Object readSaved(
             TaskDefinition task, String name, byte[] json, Class<?> type, @Nullable ApplicationVersion writer) {
-        StateFormat.Values values = storeFormat.values(
-                        Map.of(name, type), task.signature().method().getDeclaringClass(), signature(task))
+        StateFormat.Values values = storeFormat
+                .values(Map.of(name, type), task.signature().method().getDeclaringClass(), signature(task))
                 .with(new Layout.Undeclared());
         return read(task.name(), Kind.CHECKPOINT, values, json, writer, Policy.REFUSE)[0];
     }

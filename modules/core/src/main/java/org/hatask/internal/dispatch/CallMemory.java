@@ -97,7 +97,8 @@ final class CallMemory {
         if ((!own.hasWaiters && admits(own)) || wouldWaitForItself(task)) {
             return charge(own, own, estimate);
         }
-        // The call of a callback may use the account of the finished call. That slows down the thread that starts the chains.
+        // The call of a callback may use the account of the finished call. That slows down the thread that starts the
+        // chains.
         // Otherwise each chain would block one more callback thread.
         Completion completion = currentCompletion.get();
         if (completion != null && completion.allowance >= estimate) {

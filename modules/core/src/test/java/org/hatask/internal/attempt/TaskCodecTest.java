@@ -227,7 +227,8 @@ class TaskCodecTest {
         TaskDefinition store = Tasks.of(Desk.class, "store");
         Note large = new Note("€".repeat(199_000));
 
-        String arguments = new String(withLargeStore.writeArguments(store, new Object[] {large}), StandardCharsets.UTF_8);
+        String arguments =
+                new String(withLargeStore.writeArguments(store, new Object[] {large}), StandardCharsets.UTF_8);
         String result = new String(withLargeStore.writeResult(store, large), StandardCharsets.UTF_8);
         byte[] checkpoint = withLargeStore.writeCheckpoint(store, large);
 

@@ -118,7 +118,8 @@ class CallMemoryTest {
         @HaTask
         public CompletableFuture<Void> parent(Object value) throws InterruptedException {
             gate.await();
-            return CompletableFuture.completedFuture(all(calls(2 * FITTING, QUICK, TEXT)).join());
+            return CompletableFuture.completedFuture(
+                    all(calls(2 * FITTING, QUICK, TEXT)).join());
         }
 
         @HaTask(slots = 1)
@@ -449,7 +450,8 @@ class CallMemoryTest {
             return both;
         };
 
-        Caller caller = waitingCaller(() -> all(Stream.generate(chain).limit(3000).toList()));
+        Caller caller =
+                waitingCaller(() -> all(Stream.generate(chain).limit(3000).toList()));
 
         await().until(() -> caller.thread().getState() == Thread.State.TIMED_WAITING
                 && executor.queued() >= FITTING_EMPTY

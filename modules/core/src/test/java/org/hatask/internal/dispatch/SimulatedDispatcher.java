@@ -69,8 +69,18 @@ public final class SimulatedDispatcher {
     /** Starts a call, and returns whether it has succeeded. */
     public CompletableFuture<Boolean> call(TaskDefinition task, Transport transport) {
         String id = environment.view().get().self().id() + "-" + ++calls;
-        Call call =
-                new Call(task, id, RetryPolicy.forCalls(task.retry()), "", false, null, CallKeys.NONE, 0, calls, null, Duration.ZERO);
+        Call call = new Call(
+                task,
+                id,
+                RetryPolicy.forCalls(task.retry()),
+                "",
+                false,
+                null,
+                CallKeys.NONE,
+                0,
+                calls,
+                null,
+                Duration.ZERO);
         environment.routing().budget().recordCall();
         CompletableFuture<Boolean> succeeded = new CompletableFuture<>();
         advance(

@@ -450,7 +450,17 @@ final class SimulatedFleet extends SimulatedClock {
 
         private Call newCall(long thread, int depth) {
             return new Call(
-                    task, "t" + ++lastNumber, retry, "", false, null, CallKeys.NONE, depth, thread, remainingTime, Duration.ZERO);
+                    task,
+                    "t" + ++lastNumber,
+                    retry,
+                    "",
+                    false,
+                    null,
+                    CallKeys.NONE,
+                    depth,
+                    thread,
+                    remainingTime,
+                    Duration.ZERO);
         }
 
         /** Occupies and counts the places that a new call would find on the node. */

@@ -29,8 +29,8 @@ import picocli.CommandLine.Option;
  */
 final class ZonesBenchmark {
 
-    static final List<String> SCENARIOS =
-            List.of("schedules", "many-rates", "steps", "keys", "arrivals", "two-names", "import", "busy-names", "results");
+    static final List<String> SCENARIOS = List.of(
+            "schedules", "many-rates", "steps", "keys", "arrivals", "two-names", "import", "busy-names", "results");
 
     /** The slots of a node with a default connection pool. */
     private static final int DEFAULT_SLOTS = 4;
@@ -378,7 +378,8 @@ final class ZonesBenchmark {
             cluster.fillBacklog(PLAIN, size, keys, 0);
             List<String> ids = cluster.jdbc().queryForList("SELECT id FROM ha_task", String.class);
             for (int round = 1; round <= options.rounds(); round++) {
-                var results = ids.stream().map(id -> tasks.result(id, Void.class)).toList();
+                var results =
+                        ids.stream().map(id -> tasks.result(id, Void.class)).toList();
                 try (AutoCloseable delay = cluster.delayRoundTrips()) {
                     long tripsBefore = cluster.roundTrips();
                     Thread.sleep(2000);

@@ -67,7 +67,8 @@ public final class ReactiveEndpointGuard implements WebFilter {
             return refuse(exchange, TOO_LARGE, EndpointGuard.TOO_LARGE);
         }
         ByteArrayOutputStream body = new ByteArrayOutputStream();
-        // The excess is discarded before the response, because an earlier response to a chunked request can end in a reset connection.
+        // The excess is discarded before the response, because an earlier response to a chunked request can end in a
+        // reset connection.
         return request.getBody()
                 .map(ReactiveEndpointGuard::copyAndRelease)
                 .scan(0L, (before, bytes) -> {

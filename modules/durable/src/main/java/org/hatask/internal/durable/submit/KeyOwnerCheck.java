@@ -74,7 +74,9 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
     @Override
     public boolean mayRefuse(TaskRecord duplicate, String ownerContext) {
         Submission submission = submissions.get(duplicate.id());
-        return submission != null && !submission.options().sharesKey() && usersDiffer(duplicate.context(), ownerContext);
+        return submission != null
+                && !submission.options().sharesKey()
+                && usersDiffer(duplicate.context(), ownerContext);
     }
 
     @Override

@@ -131,8 +131,10 @@ public final class TaskRows {
             int before = tasks.size();
             selectStarts(FIND_SUMMARIES, Map.of("ids", batch), TaskRecord::withoutValues);
             List<TaskRecord> added = tasks.subList(before, tasks.size());
-            List<String> withLongKey =
-                    added.stream().filter(TaskRows::mayHaveCutKey).map(TaskRecord::id).toList();
+            List<String> withLongKey = added.stream()
+                    .filter(TaskRows::mayHaveCutKey)
+                    .map(TaskRecord::id)
+                    .toList();
             added.removeIf(TaskRows::mayHaveCutKey);
             findOneByOne(withLongKey, TaskRecord::withoutValues);
         }

@@ -269,7 +269,8 @@ public interface TaskDialect extends Dialect {
                 sql = SubqueryBatch.union(query, part, parameters);
             } else {
                 sql = forEachSet("(" + first(1, query) + ")", part, parameters);
-                // A cached plan may be from a time when the table was small. Only the store's own connections cache plans.
+                // A cached plan may be from a time when the table was small. Only the store's own connections cache
+                // plans.
                 sql = session.cachePlans() ? withPlannerSettings(sql) : sql;
             }
             rows.addAll(session.query(sql, parameters, mapper));

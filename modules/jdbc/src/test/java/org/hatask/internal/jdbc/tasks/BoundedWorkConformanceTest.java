@@ -386,7 +386,8 @@ abstract class BoundedWorkConformanceTest {
     @EnumSource(names = {"NEVER", "WHILE_SMALL"})
     void aSubmissionReadsOnlyItsOwnIdempotencyKeys(Statistics statistics) {
         createTables();
-        String insertKeys = "INSERT INTO ha_task_key SELECT 'shop', 'mail', CONCAT('%1$s', n), CONCAT('%1$s', n) FROM %2$s";
+        String insertKeys =
+                "INSERT INTO ha_task_key SELECT 'shop', 'mail', CONCAT('%1$s', n), CONCAT('%1$s', n) FROM %2$s";
         if (statistics == Statistics.WHILE_SMALL) {
             jdbc.execute(insertKeys.formatted("few", numbers(5)));
             analyze();

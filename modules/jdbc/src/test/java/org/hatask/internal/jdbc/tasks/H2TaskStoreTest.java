@@ -73,7 +73,8 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
         List<String> statements;
         try {
             newest.submit(BoundedWorkConformanceTest.withIdempotencyKeys(newest, "k", 8));
-            statements = jdbc.queryForList("SELECT sql_statement FROM information_schema.query_statistics", String.class);
+            statements =
+                    jdbc.queryForList("SELECT sql_statement FROM information_schema.query_statistics", String.class);
         } finally {
             jdbc.execute("SET QUERY_STATISTICS FALSE");
         }

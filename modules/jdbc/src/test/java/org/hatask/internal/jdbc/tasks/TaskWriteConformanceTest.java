@@ -230,7 +230,8 @@ abstract class TaskWriteConformanceTest extends TaskStoreFixture {
             return Optional.empty();
         }));
 
-        assertThat(stored).isEqualTo(owners.stream().map(TaskRecord::withoutValues).toList());
+        assertThat(stored)
+                .isEqualTo(owners.stream().map(TaskRecord::withoutValues).toList());
         assertThat(compared).containsExactly(owners.get(0));
         assertThat(store.findWithoutValues("mail", "k10000")).contains(stored.get(2));
     }

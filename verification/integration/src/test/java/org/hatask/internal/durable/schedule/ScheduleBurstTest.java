@@ -38,8 +38,8 @@ class ScheduleBurstTest {
     private final ScheduleDatabase database = new ScheduleDatabase(Instant.parse("2026-06-01T12:00:00Z"));
 
     private final ScheduleStore store = database.store.schedules();
-    private final TestScheduler node = new TestScheduler(
-            database.store, new ClusterState(aNode("n1", "i1").build(), Runnable::run), event -> {});
+    private final TestScheduler node =
+            new TestScheduler(database.store, new ClusterState(aNode("n1", "i1").build(), Runnable::run), event -> {});
     private final List<ClaimedTask> claimed = new ArrayList<>();
     private long nanos;
     private final ClaimedSchedules schedules = new ClaimedSchedules(store, () -> claimed, () -> nanos);
