@@ -104,8 +104,13 @@ class LargeCommandsTest {
     @ParameterizedTest
     @ValueSource(strings = {"mvc", "webflux"})
     void theRefusalDoesNotWaitForTheBody(String node) throws Exception {
-        String head = "POST /actuator/ha HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
-                + "Content-Length: 38000000\r\n\r\n";
+        String head = """
+                POST /actuator/ha HTTP/1.1\r
+                Host: localhost\r
+                Content-Type: application/json\r
+                Content-Length: 38000000\r
+                \r
+                """;
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), nodes.port(node))) {
             socket.setSoTimeout(30_000);
             socket.getOutputStream().write(head.getBytes(UTF_8));
