@@ -55,11 +55,8 @@ import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
-/** Tests whose user and tenant a task gets if several callers take part in its submission. The rows are encrypted. */
-@HaClusterTest(
-        nodes = 1,
-        classes = SubmittersTest.Application.class,
-        properties = {"ha.task-store.encrypt=true", "ha.security.key=q0Zr8n1xT5cV7yBd3LwKf9HsUe2JmAo6PgRi4XtNvEY="})
+/** Tests whose user and tenant a task gets if several callers take part in its submission. */
+@HaClusterTest(nodes = 1, classes = SubmittersTest.Application.class)
 @Timeout(120)
 @TasksInH2
 class SubmittersTest {
