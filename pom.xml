@@ -16,20 +16,12 @@
   </modules>
 
   <properties>
-    <!-- The library runs wherever Spring Boot does, so this is the oldest Java that Spring Boot supports. -->
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <maven.compiler.release>${java.version}</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <!-- A fixed timestamp in all archives makes the build reproducible. -->
     <project.build.outputTimestamp>2026-12-18T00:00:00Z</project.build.outputTimestamp>
-
-    <required.jdk>${java.version}</required.jdk>
-    <required.maven>3.8</required.maven>
-
-    <!-- Warnings differ between JDKs, so only the JDK of the static checks fails the build on warnings. -->
-    <compiler.failOnWarning>false</compiler.failOnWarning>
-    <compiler.newerLint/>
 
     <!--
       Temporary files go to the build directory, so that mvn clean removes them. This must be set when the JVM starts. ZooKeeper skips
@@ -51,7 +43,6 @@
     <skipTests>false</skipTests>
     <!-- Failsafe 3.6 ignores skipTests. -->
     <skipITs>${skipTests}</skipITs>
-    <format-check.phase>none</format-check.phase>
     <!-- Modules with fuzz tests set this to "test" in their proof profile. -->
     <fuzz.phase>none</fuzz.phase>
 
@@ -303,7 +294,6 @@
   </dependencyManagement>
 
   <build>
-    <!-- Later versions of the Surefire, Failsafe, Enforcer, Source, Exec and Build Helper plugins need Maven 3.9. -->
     <pluginManagement>
       <plugins>
         <plugin>
@@ -313,9 +303,9 @@
           <configuration>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
-            <failOnWarning>${compiler.failOnWarning}</failOnWarning>
             <compilerArgs>
-              <arg>-Xlint:all,-try,-processing,-serial,-options,-classfile${compiler.newerLint}</arg>
+              <!-- The warning this-escape also reports a constructor that calls an inherited method, such as addSuppressed. -->
+              <arg>-Xlint:all,-try,-processing,-serial,-options,-classfile,-this-escape</arg>
               <!-- Otherwise the first run of each string concatenation takes milliseconds, which delays startup and failover. -->
               <arg>-XDstringConcat=inline</arg>
             </compilerArgs>
@@ -426,10 +416,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[${required.maven},)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[${required.jdk},)</version>
+                  <version>[${java.version},)</version>
                 </requireJavaVersion>
               </rules>
             </configuration>
@@ -505,10 +495,9 @@
     <profile>
       <id>extended</id>
       <properties>
-        <required.jdk>25</required.jdk>
-        <required.maven>3.10</required.maven>
         <excludedGroups>proof</excludedGroups>
-        <format-check.phase>validate</format-check.phase>
+        <!-- Only here, so that a new warning of a later JDK does not fail the commands of the README. -->
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <!--
           Runs the default checks of Error Prone, except:
           ArrayRecordComponent: records carry frames and arguments without copying them.
@@ -522,6 +511,48 @@
       </properties>
       <build>
         <plugins>
+          <!-- Checks the formatting. Fix it with: mvn spotless:apply -Pextended -->
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <java>
+                <includes>
+                  <include>src/*/java/**/*.java</include>
+                  <!-- A parent formats the modules that the profile "extended" does not build. -->
+                  <include>compatibility/boot-versions/src/**/*.java</include>
+                  <include>summary/src/**/*.java</include>
+                </includes>
+                <palantirJavaFormat>
+                  <version>${palantir-java-format.version}</version>
+                </palantirJavaFormat>
+                <removeUnusedImports/>
+                <toggleOffOn/>
+              </java>
+              <pom>
+                <includes>
+                  <include>pom.xml</include>
+                  <include>compatibility/*/pom.xml</include>
+                </includes>
+                <sortPom>
+                  <expandEmptyElements>false</expandEmptyElements>
+                  <sortModules>false</sortModules>
+                  <sortProperties>false</sortProperties>
+                  <predefinedSortOrder>custom_1</predefinedSortOrder>
+                  <keepBlankLines>true</keepBlankLines>
+                </sortPom>
+              </pom>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <phase>validate</phase>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>properties-maven-plugin</artifactId>
@@ -673,63 +704,6 @@
                   <goal>javadoc-no-fork</goal>
                 </goals>
                 <phase>prepare-package</phase>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- The formatter depends on compiler internals, so formatting is checked on one JDK only. Fix with: mvn spotless:apply -Pextended -->
-      <id>format</id>
-      <activation>
-        <jdk>[25,26)</jdk>
-      </activation>
-      <properties>
-        <compiler.failOnWarning>true</compiler.failOnWarning>
-        <!-- This warning also reports a constructor that calls an inherited method, such as addSuppressed. JDK 17 rejects its name. -->
-        <compiler.newerLint>,-this-escape</compiler.newerLint>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.12.0</version>
-            <configuration>
-              <java>
-                <includes>
-                  <include>src/*/java/**/*.java</include>
-                  <!-- A parent formats the modules that the profile "extended" does not build. -->
-                  <include>compatibility/boot-versions/src/**/*.java</include>
-                  <include>summary/src/**/*.java</include>
-                </includes>
-                <palantirJavaFormat>
-                  <version>${palantir-java-format.version}</version>
-                </palantirJavaFormat>
-                <removeUnusedImports/>
-                <toggleOffOn/>
-              </java>
-              <pom>
-                <includes>
-                  <include>pom.xml</include>
-                  <include>compatibility/*/pom.xml</include>
-                </includes>
-                <sortPom>
-                  <expandEmptyElements>false</expandEmptyElements>
-                  <sortModules>false</sortModules>
-                  <sortProperties>false</sortProperties>
-                  <predefinedSortOrder>custom_1</predefinedSortOrder>
-                  <keepBlankLines>true</keepBlankLines>
-                </sortPom>
-              </pom>
-            </configuration>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-                <phase>${format-check.phase}</phase>
               </execution>
             </executions>
           </plugin>

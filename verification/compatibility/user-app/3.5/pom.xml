@@ -17,7 +17,7 @@
   <name>HA Task: user application on Spring Boot 3.5</name>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
     <tomcat.version>10.1.63</tomcat.version>

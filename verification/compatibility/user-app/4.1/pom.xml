@@ -16,7 +16,7 @@
   <name>HA Task: user application on Spring Boot 4.1</name>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}"</argLine>
     <netty.version>4.2.22.Final</netty.version>
     <jackson-bom.version>3.1.10</jackson-bom.version>

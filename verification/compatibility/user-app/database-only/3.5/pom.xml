@@ -16,7 +16,7 @@
   <name>HA Task: a database-only application on Spring Boot 3.5</name>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
     <jackson-bom.version>2.21.10</jackson-bom.version>

@@ -16,7 +16,7 @@
   <name>HA Task: a Kotlin application on Spring Boot 3.5</name>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <maven.deploy.skip>true</maven.deploy.skip>
