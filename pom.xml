@@ -46,9 +46,10 @@
     <!-- Modules with fuzz tests set this to "test" in their proof profile. -->
     <fuzz.phase>none</fuzz.phase>
 
+    <!-- The shared modules compile against the oldest supported Spring Boot. The modules for Spring Boot 4 set their own versions. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-cloud.version>2025.0.3</spring-cloud.version>
-    <!-- Patch versions with security fixes that the Spring Boot release does not include yet. -->
+    <!-- These stay on the minor versions of Spring Boot, with the patches that its release does not include yet. -->
     <tomcat.version>10.1.63</tomcat.version>
     <netty.version>4.1.142.Final</netty.version>
     <jackson-2-bom.version>2.21.10</jackson-2-bom.version>
@@ -314,7 +315,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -346,7 +347,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm.options} ${test.jvm.compiler} ${test.jvm.agent}</argLine>
             <excludedEnvironmentVariables>KUBERNETES_SERVICE_HOST</excludedEnvironmentVariables>
@@ -382,6 +383,11 @@
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-install-plugin</artifactId>
+          <version>3.2.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
           <version>3.2.0</version>
         </plugin>
@@ -393,7 +399,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.9.1</version>
         </plugin>
         <plugin>
           <groupId>org.springframework.boot</groupId>
@@ -406,7 +412,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>tools</id>
@@ -459,7 +465,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <configuration>
               <forceCreation>true</forceCreation>
             </configuration>
