@@ -308,7 +308,6 @@ public final class JavaProcess implements AutoCloseable {
         private final List<String> arguments = new ArrayList<>();
         private final Map<String, String> environment = new HashMap<>();
         private String name;
-        private String java = JAVA;
         private String classPath = System.getProperty("java.class.path");
         private @Nullable String application;
         private @Nullable Path logFile;
@@ -358,11 +357,8 @@ public final class JavaProcess implements AutoCloseable {
                     "-XX:-UsePerfData");
         }
 
-        /** Switches Spring Boot's virtual threads. If this JVM has none, they run on the JDK 21 of {@code .ci/install}. */
+        /** Switches Spring Boot's virtual threads on or off. */
         public Builder virtualThreads(boolean enabled) {
-            if (enabled && Runtime.version().feature() < 21) {
-                java = Programs.assumeInstalled("/usr/local/jdk21/bin/java");
-            }
             return options("-Dspring.threads.virtual.enabled=" + enabled);
         }
 
@@ -450,7 +446,7 @@ public final class JavaProcess implements AutoCloseable {
 
         private List<String> java() {
             List<String> command = new ArrayList<>();
-            command.add(java);
+            command.add(JAVA);
             // A killed process leaves its temporary files behind, so keep them where the caller cleans up.
             command.add("-Djava.io.tmpdir="
                     + (logFile != null ? logFile.getParent() : System.getProperty("java.io.tmpdir")));
