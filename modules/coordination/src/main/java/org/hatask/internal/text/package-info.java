@@ -1,4 +1,4 @@
-/** Formats values for log lines, exception messages and status texts, and shortens names to hashes. */
+/** Formats values for log lines, exception messages and status texts, and computes the hashes and HMACs of texts. */
 @NullMarked
 package org.hatask.internal.text;
 

@@ -2,12 +2,10 @@ package org.hatask.internal.zookeeper;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.List;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
+import org.hatask.internal.text.Hmac;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,16 +37,6 @@ public final class ServerLogin {
     public ServerLogin(List<byte[]> keys, @Nullable String auth) {
         this.keys = List.copyOf(keys);
         this.auth = auth == null ? null : auth.getBytes(StandardCharsets.UTF_8);
-    }
-
-    private static byte[] derive(byte[] key, String label) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key, "HmacSHA256"));
-            return mac.doFinal(label.getBytes(StandardCharsets.US_ASCII));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("HmacSHA256 is not available", e);
-        }
     }
 
     /**
@@ -85,13 +73,13 @@ public final class ServerLogin {
     /** Returns one part per key, so that one common key is enough during a key rotation. */
     private byte[] proof(String label) {
         ByteBuffer proof = ByteBuffer.allocate(keys.size() * PROOF_BYTES);
-        keys.forEach(key -> proof.put(derive(key, label)));
+        keys.forEach(key -> proof.put(Hmac.of(key, label)));
         return proof.array();
     }
 
     private boolean hasProof(byte[] password, String label) {
         for (byte[] key : keys) {
-            byte[] expected = derive(key, label);
+            byte[] expected = Hmac.of(key, label);
             for (int i = SESSION_PASSWORD_BYTES; i + PROOF_BYTES <= password.length; i += PROOF_BYTES) {
                 if (MessageDigest.isEqual(expected, Arrays.copyOfRange(password, i, i + PROOF_BYTES))) {
                     return true;

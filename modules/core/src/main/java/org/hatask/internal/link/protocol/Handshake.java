@@ -4,7 +4,6 @@ import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
@@ -14,9 +13,8 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.text.Hmac;
 
 /**
  * Authenticates two nodes to each other with the cluster key, a shared secret, inside their TLS connection. This class
@@ -165,26 +163,11 @@ public final class Handshake {
     private record Transcript(byte[] nonce, byte[] binding, byte[] prologue) {
 
         byte[] diallerProof(byte[] key) {
-            return startProof(key, DIALLER_LABEL).doFinal();
+            return Hmac.of(key, DIALLER_LABEL, nonce, binding, prologue);
         }
 
         byte[] acceptorProof(byte[] key, byte version) {
-            return startProof(key, ACCEPTOR_LABEL).doFinal(new byte[] {version});
-        }
-
-        private Mac startProof(byte[] key, String label) {
-            try {
-                Mac mac = Mac.getInstance("HmacSHA256");
-                mac.init(new SecretKeySpec(key, "HmacSHA256"));
-                mac.update(label.getBytes(StandardCharsets.US_ASCII));
-                mac.update(nonce);
-                mac.update(binding);
-                mac.update(prologue);
-                return mac;
-            } catch (GeneralSecurityException e) {
-                throw new IllegalStateException(
-                        "HmacSHA256 is not available in this JVM; check the installed security providers", e);
-            }
+            return Hmac.of(key, ACCEPTOR_LABEL, nonce, binding, prologue, new byte[] {version});
         }
     }
 

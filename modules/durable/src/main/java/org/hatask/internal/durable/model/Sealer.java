@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.model;
 
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.Arrays;
@@ -11,9 +10,9 @@ import java.util.Map;
 import java.util.Optional;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
-import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.hatask.internal.text.Hmac;
 
 /**
  * Encrypts and authenticates stored values with the keys of the cluster. Thread-safe.
@@ -96,13 +95,6 @@ public final class Sealer {
 
     /** Returns the HMAC-SHA256 of a text. */
     public static byte[] hmac(byte[] key, String text) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key, "HmacSHA256"));
-            return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(
-                    "HmacSHA256 is not available in this JVM; check the installed security providers", e);
-        }
+        return Hmac.of(key, text);
     }
 }
