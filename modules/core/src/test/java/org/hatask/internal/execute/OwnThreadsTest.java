@@ -3,7 +3,6 @@ package org.hatask.internal.execute;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -168,7 +167,6 @@ class OwnThreadsTest {
     @ParameterizedTest
     @CsvSource({"render,,false", "renderLater,,false", "render,1,false", "render,50,false", "renderLater,,true"})
     void localRemoteAndNestedCallsShareTheSlots(String method, @Nullable Integer threads, boolean virtual) {
-        assumeTrue(!virtual || Runtime.version().feature() >= 21, "virtual threads need Java 21");
         start(new ExecutorSettings(threads, null, virtual));
 
         for (int depth : new int[] {0, 1, 7}) {

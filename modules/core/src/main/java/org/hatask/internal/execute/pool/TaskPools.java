@@ -55,20 +55,11 @@ public final class TaskPools {
                 : new CachedThreads(EngineThreads.numbered(THREAD_NAME_PREFIX), IDLE_TIMEOUT);
     }
 
-    /**
-     * Calls the public API of Java 21 by reflection, because the source level is 17. Spring's factory of virtual
-     * threads cannot be used: its threads inherit thread-locals.
-     */
     private static ThreadFactory virtualThreads() {
-        try {
-            Class<?> type = Class.forName("java.lang.Thread$Builder");
-            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-            type.getMethod("name", String.class, long.class).invoke(builder, THREAD_NAME_PREFIX, 1L);
-            type.getMethod("inheritInheritableThreadLocals", boolean.class).invoke(builder, false);
-            return (ThreadFactory) type.getMethod("factory").invoke(builder);
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("Virtual threads need Java 21 or newer", e);
-        }
+        return Thread.ofVirtual()
+                .name(THREAD_NAME_PREFIX, 1)
+                .inheritInheritableThreadLocals(false)
+                .factory();
     }
 
     /** Returns the pool for an attempt of this task, source and depth. After {@link #close()} the returned pool is closed too. */
