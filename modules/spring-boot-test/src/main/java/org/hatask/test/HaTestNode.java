@@ -61,14 +61,14 @@ public final class HaTestNode {
         B target = current.context().getBean(bean);
         CompletableFuture<@Nullable R> result = current.newCall();
         CompletableFuture<Void> started = new CompletableFuture<>();
-        NodeProcess.startDaemon("caller on " + id, () -> {
-            cluster.runs().notifyOnStart(started);
+        Runnable caller = () -> {
             try {
                 result.complete(work.with(target));
             } catch (Throwable e) {
                 result.completeExceptionally(e);
             }
-        });
+        };
+        NodeProcess.startDaemon("caller on " + id, () -> cluster.runs().notifyOnStart(started, caller));
         CompletableFuture.anyOf(started, result)
                 .exceptionally(error -> null)
                 .completeOnTimeout(null, START_TIMEOUT_SECONDS, TimeUnit.SECONDS)

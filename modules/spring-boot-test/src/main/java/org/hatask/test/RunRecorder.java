@@ -13,7 +13,6 @@ import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Records the attempts on all nodes in the order in which they start, and implements {@link HaTestCluster#killAfter}. Thread-safe.
@@ -32,7 +31,7 @@ final class RunRecorder {
     private final Map<String, CompletableFuture<?>> startSignalsByTaskId = new ConcurrentHashMap<>();
 
     /** The future that completes when a task called by the current thread starts. */
-    private final ThreadLocal<@Nullable CompletableFuture<?>> callerStartSignal = new ThreadLocal<>();
+    private final ScopedValue<CompletableFuture<?>> callerStartSignal = ScopedValue.newInstance();
 
     /** The task names of all nodes that were ever started. */
     private final Set<String> taskNames = new ConcurrentSkipListSet<>();
@@ -83,9 +82,9 @@ final class RunRecorder {
         }
     }
 
-    /** Completes the future when a task that the current thread calls later is started. */
-    void notifyOnStart(CompletableFuture<?> startSignal) {
-        callerStartSignal.set(startSignal);
+    /** Runs the work, and completes the future when a task that the work calls is started. */
+    void notifyOnStart(CompletableFuture<?> startSignal, Runnable work) {
+        ScopedValue.where(callerStartSignal, startSignal).run(work);
     }
 
     /**
@@ -97,9 +96,8 @@ final class RunRecorder {
         return new TaskObserver() {
             @Override
             public CallObserver callStarted(TaskDefinition task, String taskId) {
-                CompletableFuture<?> startSignal = callerStartSignal.get();
-                if (startSignal != null) {
-                    startSignalsByTaskId.put(taskId, startSignal);
+                if (callerStartSignal.isBound()) {
+                    startSignalsByTaskId.put(taskId, callerStartSignal.get());
                 }
                 return CallObserver.NONE;
             }

@@ -49,7 +49,7 @@ final class CallMemory {
     private final BooleanSupplier isStartupThread;
     private final AtomicLong total = new AtomicLong();
     private final Map<Key, Account> accounts = new ConcurrentHashMap<>();
-    private final ThreadLocal<@Nullable Completion> currentCompletion = new ThreadLocal<>();
+    private final ScopedValue<Completion> currentCompletion = ScopedValue.newInstance();
     private final Set<Account> accountsWithWaiters = new LinkedHashSet<>();
     private volatile boolean hasWaiters;
     private boolean closed;
@@ -72,6 +72,15 @@ final class CallMemory {
 
         Completion(Account account) {
             this.account = account;
+        }
+
+        /** Is synchronized, because the threads that a callback forks in a {@code StructuredTaskScope} share the allowance. */
+        synchronized boolean tryUse(long bytes) {
+            if (allowance < bytes) {
+                return false;
+            }
+            allowance -= bytes;
+            return true;
         }
     }
 
@@ -100,9 +109,8 @@ final class CallMemory {
         // The call of a callback may use the account of the finished call. That slows down the thread that starts the
         // chains.
         // Otherwise each chain would block one more callback thread.
-        Completion completion = currentCompletion.get();
-        if (completion != null && completion.allowance >= estimate) {
-            completion.allowance -= estimate;
+        Completion completion = currentCompletion.isBound() ? currentCompletion.get() : null;
+        if (completion != null && completion.tryUse(estimate)) {
             return charge(own, completion.account, estimate);
         }
         if (!mayBlock) {
@@ -333,13 +341,7 @@ final class CallMemory {
         /** Closes this reservation, and then completes the call's future, whose callbacks may block or make further calls. */
         boolean closeAndComplete(BooleanSupplier completion) {
             close();
-            Completion outer = currentCompletion.get();
-            currentCompletion.set(new Completion(charged));
-            try {
-                return completion.getAsBoolean();
-            } finally {
-                currentCompletion.set(outer);
-            }
+            return ScopedValue.where(currentCompletion, new Completion(charged)).call(completion::getAsBoolean);
         }
     }
 }

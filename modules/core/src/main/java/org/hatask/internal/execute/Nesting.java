@@ -18,17 +18,16 @@ public final class Nesting {
     /** The maximum depth of a call. The limit stops an endless recursion and bounds the number of threads. */
     public static final int MAX_DEPTH = 100;
 
-    private static final ThreadLocal<@Nullable Integer> CONTINUED_DEPTH = new ThreadLocal<>();
+    private static final ScopedValue<Integer> CONTINUED_DEPTH = ScopedValue.newInstance();
 
     private Nesting() {}
 
     /** Returns the depth of a call that the current thread makes now. */
     public static int depthOfNextCall() {
-        Integer continuedDepth = CONTINUED_DEPTH.get();
         int inTask = TaskContext.find().orElse(null) instanceof RunningAttempt attempt
                 ? attempt.details().depth() + 1
                 : 0;
-        return continuedDepth == null ? inTask : Math.max(continuedDepth, inTask);
+        return Math.max(CONTINUED_DEPTH.orElse(0), inTask);
     }
 
     /** Returns the keys of a call that the current thread makes now. They name the ordered calls that enclose the new call. */
@@ -45,12 +44,6 @@ public final class Nesting {
 
     /** Runs work that continues a task on another thread, such as a callback. Its calls have at least this depth. */
     public static <T extends @Nullable Object> T continueAt(int depth, Supplier<T> work) {
-        Integer outerDepth = CONTINUED_DEPTH.get();
-        CONTINUED_DEPTH.set(depth);
-        try {
-            return work.get();
-        } finally {
-            CONTINUED_DEPTH.set(outerDepth);
-        }
+        return ScopedValue.where(CONTINUED_DEPTH, depth).call(work::get);
     }
 }

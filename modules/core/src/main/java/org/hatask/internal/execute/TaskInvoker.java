@@ -28,6 +28,8 @@ public final class TaskInvoker {
     private final TaskProxies proxies;
     private final CallerContext callerContext;
     private final Map<String, Method> invocableMethods = new ConcurrentHashMap<>();
+
+    /** Is no {@link ScopedValue}, because the interceptor removes the marker while {@link #invoke} still runs. */
     private final ThreadLocal<@Nullable TaskDefinition> markedTask = new ThreadLocal<>();
 
     public TaskInvoker(TaskProxies proxies, CallerContext callerContext) {

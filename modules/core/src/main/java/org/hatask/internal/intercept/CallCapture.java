@@ -3,6 +3,7 @@ package org.hatask.internal.intercept;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.hatask.HaTasks;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ public final class CallCapture {
         T record(TaskDefinition task, @Nullable Object[] arguments);
     }
 
-    private static final ThreadLocal<@Nullable Recording<?>> RECORDING = new ThreadLocal<>();
+    private static final ScopedValue<Optional<Recording<?>>> RECORDING = ScopedValue.newInstance();
 
     private CallCapture() {}
 
@@ -24,11 +25,12 @@ public final class CallCapture {
      * user and the values that the lambda has set. Its exception is thrown after the lambda, which therefore cannot hide it.
      */
     public static <T> T capture(HaTasks.Call lambda, Recorder<T> recorder) {
-        Recording<?> outer = RECORDING.get();
         Recording<T> recording = new Recording<>(recorder);
-        RECORDING.set(recording);
         try {
-            lambda.run();
+            ScopedValue.where(RECORDING, Optional.of(recording)).call(() -> {
+                lambda.run();
+                return recording;
+            });
         } catch (RuntimeException e) {
             throw e;
         } catch (Exception e) {
@@ -36,8 +38,6 @@ public final class CallCapture {
                 Thread.currentThread().interrupt();
             }
             throw new IllegalArgumentException("The lambda of prepare(…) threw " + e + ", so no task is prepared.", e);
-        } finally {
-            RECORDING.set(outer);
         }
         List<TaskDefinition> calls = recording.tasks;
         if (calls.isEmpty()) {
@@ -59,8 +59,9 @@ public final class CallCapture {
 
     /** Records the call and returns true if the current thread is inside {@link #capture}. */
     static boolean offer(TaskDefinition task, @Nullable Object[] arguments) {
-        Recording<?> recording = RECORDING.get();
-        if (recording == null) {
+        Recording<?> recording = RECORDING.orElse(Optional.empty()).orElse(null);
+        // A thread that the lambda forks in a StructuredTaskScope inherits the binding, but does not own it.
+        if (recording == null || recording.owner != Thread.currentThread()) {
             return false;
         }
         if (!task.isDurable()) {
@@ -74,6 +75,7 @@ public final class CallCapture {
 
     private static final class Recording<T> {
 
+        private final Thread owner = Thread.currentThread();
         private final Recorder<T> recorder;
         private final List<TaskDefinition> tasks = new ArrayList<>();
         private @Nullable T result;
@@ -85,14 +87,11 @@ public final class CallCapture {
 
         void add(TaskDefinition task, @Nullable Object[] arguments) {
             tasks.add(task);
-            // The recorder runs method security and validators, which may call tasks of their own.
-            RECORDING.remove();
             try {
-                result = recorder.record(task, arguments);
+                // The recorder runs method security and validators, which may call tasks of their own.
+                result = ScopedValue.where(RECORDING, Optional.empty()).call(() -> recorder.record(task, arguments));
             } catch (RuntimeException e) {
                 failure = e;
-            } finally {
-                RECORDING.set(this);
             }
         }
     }

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -22,7 +21,7 @@ import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProc
 final class DeferredSchedules {
 
     /** The bean whose methods the current thread is scheduling. */
-    private static final ThreadLocal<@Nullable Object> STARTING = new ThreadLocal<>();
+    private static final ScopedValue<Object> STARTING = ScopedValue.newInstance();
 
     private final Predicate<String> isMarked;
     private final Set<ScheduledAnnotationBeanPostProcessor> schedulers = new CopyOnWriteArraySet<>();
@@ -49,16 +48,12 @@ final class DeferredSchedules {
     }
 
     void start(String name, Object instance) {
-        STARTING.set(instance);
-        try {
-            schedulers.forEach(scheduler -> scheduler.postProcessAfterInitialization(instance, name));
-        } finally {
-            STARTING.remove();
-        }
+        ScopedValue.where(STARTING, instance)
+                .run(() -> schedulers.forEach(scheduler -> scheduler.postProcessAfterInitialization(instance, name)));
     }
 
     static boolean isStarting(Object bean) {
-        return STARTING.get() == bean;
+        return STARTING.isBound() && STARTING.get() == bean;
     }
 
     /**

@@ -25,7 +25,7 @@ import org.springframework.util.ReflectionUtils;
 public final class ScheduledMethodProcessor extends ScheduledAnnotationBeanPostProcessor {
 
     /** The suspending function that {@link #processScheduled} is registering on this thread. */
-    private static final ThreadLocal<@Nullable Method> SUSPENDING = new ThreadLocal<>();
+    private static final ScopedValue<Method> SUSPENDING = ScopedValue.newInstance();
 
     /** Replaces the definition of Spring's processor. The bean is found by type, because its name differs between Spring versions. */
     static void install(ConfigurableListableBeanFactory beans) {
@@ -62,12 +62,8 @@ public final class ScheduledMethodProcessor extends ScheduledAnnotationBeanPostP
 
     /** Lets a plain method stand in for a Kotlin {@code suspend} function, which Spring would schedule without {@link #createRunnable}. */
     private void processSuspending(Scheduled scheduled, Method method, Object bean) {
-        SUSPENDING.set(method);
-        try {
-            super.processScheduled(scheduled, ClassUtils.getMethod(Object.class, "toString"), bean);
-        } finally {
-            SUSPENDING.remove();
-        }
+        ScopedValue.where(SUSPENDING, method)
+                .run(() -> super.processScheduled(scheduled, ClassUtils.getMethod(Object.class, "toString"), bean));
     }
 
     @Override
@@ -77,9 +73,8 @@ public final class ScheduledMethodProcessor extends ScheduledAnnotationBeanPostP
         if (component == null) {
             return plain;
         }
-        Method suspending = SUSPENDING.get();
-        Method invocable = AopUtils.selectInvocableMethod(suspending != null ? suspending : method, target.getClass());
-        Runnable call = suspending != null ? () -> callSuspending(target, invocable) : plain;
+        Method invocable = AopUtils.selectInvocableMethod(SUSPENDING.orElse(method), target.getClass());
+        Runnable call = SUSPENDING.isBound() ? () -> callSuspending(target, invocable) : plain;
         // Code that lists scheduled methods checks for this type.
         return new ScheduledMethodRunnable(target, invocable) {
             @Override

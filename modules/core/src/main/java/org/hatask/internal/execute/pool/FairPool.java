@@ -30,7 +30,7 @@ public final class FairPool {
     private final FairShares slots;
     private final Map<String, Deque<Runnable>> queuesByTask = new LinkedHashMap<>();
 
-    /** The job that the current thread is running. */
+    /** The job that the current thread is running. Is no {@link ScopedValue}, because a thread that the job forks takes no next job. */
     private final ThreadLocal<@Nullable PoolJob> currentJob = new ThreadLocal<>();
 
     private volatile int waitingCount;
