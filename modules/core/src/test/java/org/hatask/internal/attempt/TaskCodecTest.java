@@ -77,15 +77,18 @@ class TaskCodecTest {
         byte[] signature = book.signature().text().getBytes(StandardCharsets.UTF_8);
         assertThat(Fixtures.ofEachVersion("wire/signature.txt", signature)).containsOnly(signature);
         for (byte[] body : Fixtures.ofEachVersion("wire/call.txt", call)) {
+            assertThat(call).isEqualTo(body);
             assertThat(CallBody.decode(body).context()).isEqualTo("context");
             assertThat(codec.readArguments(book, CallBody.decode(body).arguments()))
                     .containsExactly(arguments);
         }
         for (byte[] json : Fixtures.ofEachVersion("wire/result.json", codec.writeResult(book, trade))) {
             assertThat(codec.readResult(book, json)).isEqualTo(trade);
+            assertThat(codec.writeResult(book, trade)).isEqualTo(json);
         }
         for (byte[] json :
                 Fixtures.ofEachVersion("wire/error.json", codec.writeError(book, Outcome.Failed.of(error)))) {
+            assertThat(codec.writeError(book, Outcome.Failed.of(error))).isEqualTo(json);
             assertThat(codec.readError(book, json, "n1").error())
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessage("closed")
@@ -123,6 +126,7 @@ class TaskCodecTest {
         String current = HexFormat.of().formatHex(codec.writeResult(note, new Note(arrays)));
 
         for (byte[] hex : Fixtures.ofEachVersion("wire/arrays.hex", current.getBytes(StandardCharsets.UTF_8))) {
+            assertThat(hex).asString(StandardCharsets.UTF_8).isEqualTo(current);
             byte[] message = HexFormat.of().parseHex(new String(hex, StandardCharsets.UTF_8));
             assertThat(((Note) codec.readResult(note, message)).attachment()).isEqualTo(arrays);
         }

@@ -66,6 +66,15 @@ class WebhookTest {
         assertThat(log).contains("status 200, response '{\"errcode\":0}").doesNotContain("x".repeat(300));
     }
 
+    @Test
+    void onlyQuotesBackslashesAndControlCharactersAreEscaped() throws Exception {
+        server.createContext("/", respond(200, ""));
+
+        webhook.post(http, "a/b \t\u001f é😀", LONG);
+
+        assertThat(received).hasValue("{\"content\":\"a/b \\t\\u001F é😀\"}");
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             {"errcode":130101} | false
@@ -82,7 +91,15 @@ class WebhookTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "ok", "1", "{\"code\":0,\"data\":{\"code\":7}}", "{\"code\":200}"})
+    @ValueSource(
+            strings = {
+                "",
+                "ok",
+                "1",
+                "{\"code\":0,\"data\":{\"code\":7}}",
+                "{\"code\":200}",
+                "{\"code\":\"ok\",\"errcode\":{}}"
+            })
     void otherResponsesWithStatus200AreSuccesses(String response) throws Exception {
         server.createContext("/", respond(200, response));
 

@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.report;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
@@ -49,6 +50,14 @@ class StatisticsPollerTest {
 
             assertThat(poller.poll(SIXTY)).containsEntry("n7", COUNTED);
         }
+    }
+
+    @Test
+    void theStatisticsKeepTheirText() {
+        assertThat(new String(StatisticsPoller.write(COUNTED), UTF_8)).isEqualTo("""
+                {"queued":2,"tasks":{"price":{"calls":7,"perSecond":1.5,"failures":1,"retries":0,"p50Millis":3.0,\
+                "p99Millis":9.0,"executed":4,"failedExecutions":0,"usualMillis":null}},"blocked":[],\
+                "components":[{"name":"feed","group":"","state":"FAILED","sinceMillis":7,"problem":"no route"}]}""");
     }
 
     @Test
