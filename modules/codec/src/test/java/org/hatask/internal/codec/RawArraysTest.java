@@ -362,8 +362,6 @@ class RawArraysTest {
         StateFormat.Values values = text(Object.class);
         byte[] json = values.write(numbers);
 
-        // Double.toString of JDK 17 gives 1.9999999999999998E23.
-        assertThat(new String(json, UTF_8)).contains(",2.0E23,");
         assertThat(values.read(json, null)[0]).isEqualTo(numbers);
         assertThat(values.readMigrated(json, tree -> tree)[0]).isEqualTo(numbers);
     }

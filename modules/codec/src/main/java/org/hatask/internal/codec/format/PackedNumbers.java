@@ -3,7 +3,6 @@ package org.hatask.internal.codec.format;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.io.NumberOutput;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
@@ -78,7 +77,7 @@ public final class PackedNumbers {
         }
         // The text keeps 0.1f from becoming 0.10000000149011612, and has the digits that the writer prints.
         return indexes.mapToObj(i -> array instanceof float[] floats
-                        ? Double.parseDouble(NumberOutput.toString(floats[i], /* useFastWriter= */ true))
+                        ? Double.parseDouble(Float.toString(floats[i]))
                         : Array.getDouble(array, i))
                 .map(number -> Double.isFinite(number) ? number : number.toString());
     }

@@ -33,7 +33,7 @@ public final class SerializationConstructor {
     private final Constructor<?> ancestorConstructor;
 
     /**
-     * Created on first use, because newer JDKs then initialize the class, which must not happen before
+     * Created on first use, because the JDK then initializes the class, which must not happen before
      * {@link ClassRules} has accepted the class.
      */
     private volatile @Nullable Constructor<?> constructor;

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.NumberInput;
-import com.fasterxml.jackson.core.io.NumberOutput;
 import java.io.File;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -114,7 +113,10 @@ public final class JdkValues {
         scalar(Integer.class, JsonGenerator::writeNumber, json ->
                 (int) integer(json, Integer.MIN_VALUE, Integer.MAX_VALUE));
         scalar(Long.class, JsonGenerator::writeNumber, json -> integer(json, Long.MIN_VALUE, Long.MAX_VALUE));
-        scalar(Float.class, JsonGenerator::writeNumber, json -> parseFloat(json.getText()));
+        scalar(
+                Float.class,
+                JsonGenerator::writeNumber,
+                json -> unrounded(json.getText(), text -> NumberInput.parseFloat(text, /* useFastParser= */ true)));
         scalar(
                 Double.class,
                 JsonGenerator::writeNumber,
@@ -323,14 +325,6 @@ public final class JdkValues {
         long number = json.getLongValue();
         Assert.isTrue(min <= number && number <= max, "not in the allowed range");
         return number;
-    }
-
-    private static Float parseFloat(String text) {
-        float number = NumberInput.parseFloat(text, /* useFastParser= */ true);
-        // Prints as the writer does, because Float.toString of JDK 17 can give other digits.
-        boolean isExact =
-                NumberOutput.toString(number, /* useFastWriter= */ true).equals(text);
-        return isExact ? Float.valueOf(number) : unrounded(text, Float::valueOf);
     }
 
     /** Parses a floating-point number, which another version may have declared with a more precise type. */
