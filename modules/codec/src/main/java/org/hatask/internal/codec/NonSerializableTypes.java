@@ -59,6 +59,7 @@ final class NonSerializableTypes {
             ClassLoader.class,
             Thread.class,
             ThreadLocal.class,
+            ScopedValue.class,
             Connection.class,
             Statement.class,
             ResultSet.class,

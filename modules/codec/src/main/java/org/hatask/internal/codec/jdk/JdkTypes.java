@@ -8,6 +8,7 @@ import java.util.AbstractMap.SimpleEntry;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.TimeZone;
@@ -33,6 +34,8 @@ public final class JdkTypes {
                 List.of(ZoneId.class, Path.class, Charset.class, TimeZone.class, InetAddress.class, EnumSet.class)) {
             FAMILIES.put(type, BY_CLASS.get(type));
         }
+        // The reversed view of a LinkedList is a subclass, and its copy must still be a Deque.
+        FAMILIES.put(LinkedList.class, BY_CLASS.get(LinkedList.class));
         FAMILIES.put(Map.Entry.class, BY_CLASS.get(SimpleEntry.class));
     }
 
