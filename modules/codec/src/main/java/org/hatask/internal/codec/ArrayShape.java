@@ -34,22 +34,24 @@ final class ArrayShape extends Shape {
     @Override
     public void write(StateWriter out, Object value) throws IOException {
         out.startArray();
-        if (value instanceof byte[] bytes) {
-            out.json().writeBinary(bytes);
-        } else if (value instanceof int[] numbers) {
-            for (int number : numbers) {
-                out.json().writeNumber(number);
+        switch (value) {
+            case byte[] bytes -> out.json().writeBinary(bytes);
+            case int[] numbers -> {
+                for (int number : numbers) {
+                    out.json().writeNumber(number);
+                }
             }
-        } else if (value instanceof long[] numbers) {
-            for (long number : numbers) {
-                out.json().writeNumber(number);
+            case long[] numbers -> {
+                for (long number : numbers) {
+                    out.json().writeNumber(number);
+                }
             }
-        } else if (value instanceof double[] numbers) {
-            for (double number : numbers) {
-                out.json().writeNumber(number);
+            case double[] numbers -> {
+                for (double number : numbers) {
+                    out.json().writeNumber(number);
+                }
             }
-        } else {
-            writeElements(out, value);
+            default -> writeElements(out, value);
         }
         out.json().writeEndArray();
     }

@@ -52,6 +52,7 @@ class SequencedContainersTest {
 
     private final StateFormat format = new StateFormat(10_000, List.of());
 
+    @SuppressWarnings("JdkObsolete") // Applications may use a LinkedList.
     static Stream<Arguments> containersWithEachOfTheirTypes() {
         SequencedSet<String> set = new LinkedHashSet<>(LETTERS);
         SequencedMap<String, Integer> map = new LinkedHashMap<>();

@@ -111,7 +111,7 @@ public final class ExceptionWritePlan {
     private MessageMode nextMode(MessageMode before, Throwable original, Throwable copy) {
         try {
             // Futures and loggers print the copy, which must not throw because of a missing field.
-            String unused = copy.toString();
+            var _ = copy.toString();
             if (Objects.equals(copy.getMessage(), messageOrNull(original))) {
                 return before;
             }

@@ -144,6 +144,7 @@ final class RecordingStream extends ObjectOutputStream {
     private final class RecordingFields extends PutField {
 
         @Override
+        @SuppressWarnings("removal") // The method is abstract.
         @Deprecated
         public void write(ObjectOutput out) {}
 
