@@ -153,12 +153,19 @@ public final class TaskCounter {
                 ? FailureStreak.describe(failed)
                 : null;
         synchronized (this) {
-            if (outcome instanceof Outcome.Succeeded) {
-                tally(attempt).addSuccess(tookNanos, now);
-            } else if (how != null) {
-                tally(attempt).addFailure(attempt, how);
-            } else if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut() && isUncounted(attempt)) {
-                tally(attempt).addTimeout(attempt);
+            switch (outcome) {
+                case Outcome.Succeeded _ -> tally(attempt).addSuccess(tookNanos, now);
+                case Outcome.Failed _ when how != null -> tally(attempt).addFailure(attempt, how);
+                case Outcome.Unknown unknown
+                when unknown.timedOut() && isUncounted(attempt) ->
+                    tally(attempt).addTimeout(attempt);
+                case Outcome.Failed _,
+                        Outcome.Unknown _,
+                        Outcome.NotSent _,
+                        Outcome.Refused _,
+                        Outcome.Cancelled _,
+                        Outcome.Snoozed _,
+                        Outcome.Undecoded _ -> {}
             }
         }
     }

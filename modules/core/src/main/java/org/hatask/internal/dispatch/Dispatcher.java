@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -308,19 +309,23 @@ public final class Dispatcher implements AutoCloseable {
     private @Nullable Object call(Execution execution, TaskDefinition task, TaskCallState state, Input input)
             throws Throwable {
         while (true) {
-            Action action = execution.next();
-            if (action instanceof Action.NodeRequest request) {
-                CompletableFuture<Outcome> pending = start(request, input, new CompletableFuture<>());
-                execution.onOutcome(request.node(), normalize(request, await(request.attempt(), pending)));
-            } else if (action instanceof Action.Wait wait) {
-                input.memory().onWait();
-                await(task, wait);
-            } else if (action instanceof Action.Return finished) {
-                record(state, false, execution);
-                return finished.value();
-            } else if (action instanceof Action.Throw failed) {
-                record(state, true, execution);
-                throw failed.error();
+            switch (execution.next()) {
+                case Action.NodeRequest request -> {
+                    CompletableFuture<Outcome> pending = start(request, input, new CompletableFuture<>());
+                    execution.onOutcome(request.node(), normalize(request, await(request.attempt(), pending)));
+                }
+                case Action.Wait wait -> {
+                    input.memory().onWait();
+                    await(task, wait);
+                }
+                case Action.Return(var value) -> {
+                    record(state, false, execution);
+                    return value;
+                }
+                case Action.Throw(var error) -> {
+                    record(state, true, execution);
+                    throw error;
+                }
             }
         }
     }
@@ -568,23 +573,27 @@ public final class Dispatcher implements AutoCloseable {
                 }
                 return false;
             }
-            Action action = execution.next();
-            if (action instanceof Action.NodeRequest request) {
-                CompletableFuture<Void> recall = new CompletableFuture<>();
-                withdrawal = recall;
-                return awaitOutcome(request, start(request, input, recall));
-            } else if (action instanceof Action.Wait wait) {
-                input.memory().onWait();
-                CompletableFuture<?> wakeUp = wakeUp(state, wait);
-                withdrawal = wakeUp;
-                withdrawIfUnwanted();
-                wakeUp.whenCompleteAsync((done, error) -> advance(), continuation);
-            } else if (action instanceof Action.Return finished) {
-                record(state, false, execution);
-                result.complete(finished.value());
-            } else if (action instanceof Action.Throw failed) {
-                record(state, true, execution);
-                result.completeExceptionally(FutureFailures.wrap(failed.error()));
+            switch (execution.next()) {
+                case Action.NodeRequest request -> {
+                    CompletableFuture<Void> recall = new CompletableFuture<>();
+                    withdrawal = recall;
+                    return awaitOutcome(request, start(request, input, recall));
+                }
+                case Action.Wait wait -> {
+                    input.memory().onWait();
+                    CompletableFuture<?> wakeUp = wakeUp(state, wait);
+                    withdrawal = wakeUp;
+                    withdrawIfUnwanted();
+                    wakeUp.whenCompleteAsync((_, _) -> advance(), continuation);
+                }
+                case Action.Return(var value) -> {
+                    record(state, false, execution);
+                    result.complete(value);
+                }
+                case Action.Throw(var error) -> {
+                    record(state, true, execution);
+                    result.completeExceptionally(FutureFailures.wrap(error));
+                }
             }
             return false;
         }
@@ -594,7 +603,7 @@ public final class Dispatcher implements AutoCloseable {
          * refusal.
          */
         private boolean awaitOutcome(Action.NodeRequest request, CompletableFuture<Outcome> pending) {
-            Outcome known = pending.isDone() && !pending.isCompletedExceptionally() ? pending.join() : null;
+            Outcome known = pending.state() == Future.State.SUCCESS ? pending.resultNow() : null;
             if (known != null && !(known instanceof Outcome.Undecoded)) {
                 execution.onOutcome(request.node(), normalize(request, known));
                 return true;
@@ -651,7 +660,7 @@ public final class Dispatcher implements AutoCloseable {
                 task.placement().balance().key(arguments),
                 Nesting.keysOfNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),
                 input.depth(),
-                Thread.currentThread().getId(),
+                Thread.currentThread().threadId(),
                 callerRemaining,
                 waited);
     }
@@ -659,13 +668,17 @@ public final class Dispatcher implements AutoCloseable {
     /** @param recall asks for the attempt back when it completes. The node then refuses the attempt if that still waits for a slot */
     private CompletableFuture<Outcome> start(Action.NodeRequest request, Input input, CompletableFuture<Void> recall) {
         input.memory().onWait();
-        Attempt attempt = request.attempt();
-        if (request instanceof Action.QueryOutcome query) {
-            return transport.queryOutcome(query.node(), attempt, query.callId());
-        }
-        if (!isSelf(request.node())) {
+        return switch (request) {
+            case Action.SendAttempt(var node, var attempt) -> send(node, attempt, input, recall);
+            case Action.QueryOutcome(var node, var attempt, long callId) ->
+                transport.queryOutcome(node, attempt, callId);
+        };
+    }
+
+    private CompletableFuture<Outcome> send(Node node, Attempt attempt, Input input, CompletableFuture<Void> recall) {
+        if (!isSelf(node)) {
             byte[] arguments = input.arguments().serialized();
-            return loads.track(request.node(), transport.send(request.node(), attempt, arguments, recall));
+            return loads.track(node, transport.send(node, attempt, arguments, recall));
         }
         CompletableFuture<Outcome> outcome = executor.submitLocal(attempt, input);
         recall.thenRun(() -> executor.attempts().handBack(attempt.taskId(), attempt.number()));

@@ -108,10 +108,11 @@ final class Execution {
             return end(new Action.Throw(tooRisky), CallResult.UNKNOWN);
         }
         Action action = nextActionBeforeAttempt();
-        if (action instanceof Action.Throw failure) {
-            return failUndispatched(failure.error());
-        }
-        return action instanceof Action.Return ? end(action, CallResult.NOT_RUN) : action;
+        return switch (action) {
+            case Action.Throw(var error) -> failUndispatched(error);
+            case Action.Return _ -> end(action, CallResult.NOT_RUN);
+            case Action.NodeRequest _, Action.Wait _ -> action;
+        };
     }
 
     private Action nextActionBeforeAttempt() {
@@ -178,27 +179,34 @@ final class Execution {
                 history.addFailure(node, CallResult.UNKNOWN);
             }
             end(new Action.Return(null), CallResult.NOT_RUN);
-        } else if (outcome instanceof Outcome.Succeeded succeeded) {
-            onSuccess(node, succeeded);
-        } else if (outcome instanceof Outcome.Failed failed) {
-            follow(retries.onFailure(node, failed, call.deadline(startedNanos) - now));
-        } else if (outcome instanceof Outcome.Unknown unknown) {
-            reporter.warnIfLost(node, unknown, now);
-            RetryRules.Decision decision = retries.onUnknown(node, unknown, call.deadline(startedNanos) - now);
-            lostNodes.markIfCrashed(node, decision.error());
-            follow(decision);
-        } else if (outcome instanceof Outcome.NotSent notSent) {
-            search.onNotSent(node, notSent);
-        } else if (outcome instanceof Outcome.Refused refused) {
-            if (retries.tryRenewDeadline(node, refused, search.window().deadline() - now)) {
-                // A hand-over takes time, so the call continues when it would have timed out on the master.
-                long start = selector.isFailingMaster(node) ? search.window().deadline() : now;
-                startSearch(start, deadlineFrom(start), search.window().waitingSince());
+            return;
+        }
+        switch (outcome) {
+            case Outcome.Succeeded succeeded -> onSuccess(node, succeeded);
+            case Outcome.Failed failed -> follow(retries.onFailure(node, failed, call.deadline(startedNanos) - now));
+            case Outcome.Unknown unknown -> {
+                reporter.warnIfLost(node, unknown, now);
+                RetryRules.Decision decision = retries.onUnknown(node, unknown, call.deadline(startedNanos) - now);
+                lostNodes.markIfCrashed(node, decision.error());
+                follow(decision);
             }
-            search.onRefusal(node, refused, now);
-        } else {
-            String message = call.label() + " was cancelled after it was dispatched to node " + node.id();
-            end(new Action.Throw(new CancellationException(message)), CallResult.CANCELLED);
+            case Outcome.NotSent notSent -> search.onNotSent(node, notSent);
+            case Outcome.Refused refused -> {
+                if (retries.tryRenewDeadline(node, refused, search.window().deadline() - now)) {
+                    // A hand-over takes time, so the call continues when it would have timed out on the master.
+                    long start =
+                            selector.isFailingMaster(node) ? search.window().deadline() : now;
+                    startSearch(start, deadlineFrom(start), search.window().waitingSince());
+                }
+                search.onRefusal(node, refused, now);
+            }
+            case Outcome.Cancelled _ -> {
+                String message = call.label() + " was cancelled after it was dispatched to node " + node.id();
+                end(new Action.Throw(new CancellationException(message)), CallResult.CANCELLED);
+            }
+            // The dispatcher decodes each outcome, and only stored work can snooze.
+            case Outcome.Undecoded _, Outcome.Snoozed _ ->
+                throw new IllegalStateException(call.label() + " has the unexpected outcome " + outcome);
         }
     }
 
@@ -217,14 +225,15 @@ final class Execution {
     }
 
     private void follow(RetryRules.Decision decision) {
-        if (decision instanceof RetryRules.Decision.Retry retry) {
-            lastError = retry.error();
-            Outcome.Failed.of(lastError).causes().forEach(lostNodes::record);
-            long start = now + retry.pause().toNanos();
-            selector.startRetry(start, retries.isLastChance(call.deadline(startedNanos) - start));
-            startSearch(start, deadlineFrom(start), start);
-        } else if (decision instanceof RetryRules.Decision.Fail fail) {
-            end(new Action.Throw(fail.error()), history.lastResult());
+        switch (decision) {
+            case RetryRules.Decision.Retry(var pause, var error) -> {
+                lastError = error;
+                Outcome.Failed.of(error).causes().forEach(lostNodes::record);
+                long start = now + pause.toNanos();
+                selector.startRetry(start, retries.isLastChance(call.deadline(startedNanos) - start));
+                startSearch(start, deadlineFrom(start), start);
+            }
+            case RetryRules.Decision.Fail(var error) -> end(new Action.Throw(error), history.lastResult());
         }
     }
 

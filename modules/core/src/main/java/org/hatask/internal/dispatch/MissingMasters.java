@@ -42,9 +42,11 @@ final class MissingMasters {
 
     /** Ends the absence if the master has responded. A node that denies being the expected master, as after a lost lease, does not count. */
     void onOutcome(Attempt attempt, Outcome outcome) {
-        boolean responded = outcome instanceof Outcome.Refused refused
-                ? refused.refusal() != Refusal.NOT_MASTER && refused.refusal() != Refusal.STALE_EPOCH
-                : outcome instanceof Outcome.Succeeded || outcome instanceof Outcome.Failed;
+        boolean responded = switch (outcome) {
+            case Outcome.Succeeded _, Outcome.Failed _ -> true;
+            case Outcome.Refused(var refusal, _, _) -> refusal != Refusal.NOT_MASTER && refusal != Refusal.STALE_EPOCH;
+            case Outcome.NotSent _, Outcome.Unknown _, Outcome.Cancelled _, Outcome.Snoozed _, Outcome.Undecoded _ -> false;
+        };
         if (responded && attempt.task().placement().role() == Role.MASTER) {
             absences.remove(attempt.partition());
         }

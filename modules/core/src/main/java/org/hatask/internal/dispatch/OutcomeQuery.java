@@ -50,12 +50,11 @@ record OutcomeQuery(Node node, Attempt attempt, Outcome.Unknown unknown, long no
 
     /** Returns the outcome of the attempt, given the last response to the query. */
     Outcome outcome(Outcome response) {
-        if (response instanceof Outcome.NotSent notSent) {
-            return stillUnknown(notSent.reason());
-        }
-        return response instanceof Outcome.Unknown lost && lost.cause() == Outcome.Unknown.Cause.LOST
-                ? stillUnknown(lost.reason())
-                : response;
+        return switch (response) {
+            case Outcome.NotSent(var reason) -> stillUnknown(reason);
+            case Outcome.Unknown(var reason, var cause, _) -> cause == Outcome.Unknown.Cause.LOST ? stillUnknown(reason) : response;
+            case Outcome.Succeeded _, Outcome.Failed _, Outcome.Refused _, Outcome.Cancelled _, Outcome.Snoozed _, Outcome.Undecoded _ -> response;
+        };
     }
 
     private Outcome stillUnknown(String reason) {

@@ -97,11 +97,13 @@ final class PinnedTarget implements Target {
     @Override
     public boolean excuses(Outcome outcome) {
         boolean stops = state == MemberState.STOPPING;
-        if (outcome instanceof Outcome.Unknown unknown) {
-            return unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED || (stops && !unknown.timedOut());
-        }
-        return stops
-                && (outcome instanceof Outcome.NotSent
-                        || (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.DRAINING));
+        return switch (outcome) {
+            case Outcome.Unknown unknown ->
+                unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED || (stops && !unknown.timedOut());
+            case Outcome.NotSent _ -> stops;
+            case Outcome.Refused refused -> stops && refused.refusal() == Refusal.DRAINING;
+            case Outcome.Succeeded _, Outcome.Failed _, Outcome.Cancelled _, Outcome.Snoozed _, Outcome.Undecoded _ ->
+                false;
+        };
     }
 }

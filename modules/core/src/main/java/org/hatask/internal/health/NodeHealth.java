@@ -219,16 +219,21 @@ public final class NodeHealth implements NodeHealthGate {
 
         /** Counts an exception as a response, because it comes from the task. */
         private HealthSignal rate(Outcome outcome, long tookNanos) {
-            if (outcome instanceof Outcome.Unknown unknown) {
-                return switch (unknown.cause()) {
-                    case LOST -> HealthSignal.BAD;
-                    case TIMED_OUT -> isCutShort() || hangsElsewhere(tookNanos) ? HealthSignal.NONE : HealthSignal.BAD;
-                    case INTERRUPTED -> HealthSignal.NONE;
-                };
-            }
-            return outcome instanceof Outcome.Succeeded || outcome instanceof Outcome.Failed
-                    ? HealthSignal.GOOD
-                    : HealthSignal.NONE;
+            return switch (outcome) {
+                case Outcome.Succeeded _, Outcome.Failed _ -> HealthSignal.GOOD;
+                case Outcome.Unknown unknown ->
+                    switch (unknown.cause()) {
+                        case LOST -> HealthSignal.BAD;
+                        case TIMED_OUT ->
+                            isCutShort() || hangsElsewhere(tookNanos) ? HealthSignal.NONE : HealthSignal.BAD;
+                        case INTERRUPTED -> HealthSignal.NONE;
+                    };
+                case Outcome.NotSent _,
+                        Outcome.Refused _,
+                        Outcome.Cancelled _,
+                        Outcome.Snoozed _,
+                        Outcome.Undecoded _ -> HealthSignal.NONE;
+            };
         }
 
         /** Returns whether the caller had so little time left for the attempt that a timeout proves nothing. */

@@ -279,17 +279,13 @@ final class Link {
     }
 
     private Outcome toOutcome(TaskDefinition task, Frame.CallResponse response) {
-        if (response instanceof Frame.Result result) {
-            return new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> readResult(task, result.json()));
-        } else if (response instanceof Frame.Error error) {
-            return new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> readError(task, error.json()));
-        } else if (response instanceof Frame.Refused refused) {
-            return new Outcome.Refused(
-                    refused.refusal(), refused.message(), Duration.ofMillis(refused.retryAfterMillis()));
-        } else if (response instanceof Frame.Unknown unknown) {
-            return new Outcome.Unknown(unknown.message(), unknown.cause(), /* callId= */ 0);
-        }
-        return new Outcome.Cancelled();
+        return switch (response) {
+            case Frame.Result(_, var json) -> new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> readResult(task, json));
+            case Frame.Error(_, var json) -> new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> readError(task, json));
+            case Frame.Refused(_, var refusal, int retryAfterMillis, var message) -> new Outcome.Refused(refusal, message, Duration.ofMillis(retryAfterMillis));
+            case Frame.Unknown(_, var cause, var message) -> new Outcome.Unknown(message, cause, /* callId= */ 0);
+            case Frame.Cancelled _ -> new Outcome.Cancelled();
+        };
     }
 
     /**
@@ -359,61 +355,55 @@ final class Link {
     }
 
     private void handle(Frame frame) throws MalformedFrameException {
-        if (frame instanceof Frame.Call call) {
-            Reservation reserved = reserveOrRefuse(call.correlationId(), call.arguments().length, call.headers());
-            if (reserved != null) {
-                serve(call, reserved);
+        switch (frame) {
+            case Frame.Call call -> {
+                Reservation reserved = reserveOrRefuse(call.correlationId(), call.arguments().length, call.headers());
+                if (reserved != null) {
+                    serve(call, reserved);
+                }
             }
-        } else if (frame instanceof Frame.Ask ask) {
-            lastUsedNanos = nanoTime.getAsLong();
-            byte[] cachedResponse =
-                    context.served().queryOutcome(peer, ask.correlationId(), this, nanoTime.getAsLong());
-            if (cachedResponse != null) {
-                send(cachedResponse);
+            case Frame.Ask(long id) -> {
+                lastUsedNanos = nanoTime.getAsLong();
+                byte[] cachedResponse = context.served().queryOutcome(peer, id, this, nanoTime.getAsLong());
+                if (cachedResponse != null) {
+                    send(cachedResponse);
+                }
             }
-        } else if (frame instanceof Frame.CallResponse response) {
-            onResponse(response);
-        } else if (frame instanceof Frame.Cancel cancel) {
-            Frame.Call call = incomingCalls.get(cancel.correlationId());
-            if (call != null) {
-                context.receiver().cancel(call, peer.nodeId());
+            case Frame.CallResponse response -> onResponse(response);
+            case Frame.Cancel(long id) -> {
+                Frame.Call call = incomingCalls.get(id);
+                if (call != null) {
+                    context.receiver().cancel(call, peer.nodeId());
+                }
             }
-        } else if (frame instanceof Frame.Waiting waiting) {
-            if (slotListener(waiting.correlationId())
-                    .filter(SlotListener::onWaiting)
-                    .isPresent()) {
-                send(new Frame.Recall(waiting.correlationId()));
+            case Frame.Waiting(long id) -> {
+                if (slotListener(id).filter(SlotListener::onWaiting).isPresent()) {
+                    send(new Frame.Recall(id));
+                }
             }
-        } else if (frame instanceof Frame.Recall recall) {
-            Optional.ofNullable(incomingCalls.get(recall.correlationId())).ifPresent(context.receiver()::handBack);
-        } else if (frame instanceof Frame.Returned returned) {
-            slotListener(returned.correlationId()).ifPresent(SlotListener::onReturned);
-        } else if (frame instanceof Frame.Heartbeat heartbeat) {
-            lastPeerReport = heartbeat.report();
-            context.listener().onReport(this, heartbeat.report());
-            measureRoundTrip(heartbeat.timestamps());
-        } else if (frame instanceof Frame.Ping) {
-            send(new Frame.Pong());
-        } else if (frame instanceof Frame.Pong) {
-            // The arrival is already recorded.
-        } else if (frame instanceof Frame.Poll) {
-            if (statisticsRequested.compareAndSet(false, true)) {
-                context.listener().onPoll(this);
+            case Frame.Recall(long id) -> Optional.ofNullable(incomingCalls.get(id)).ifPresent(context.receiver()::handBack);
+            case Frame.Returned(long id) -> slotListener(id).ifPresent(SlotListener::onReturned);
+            case Frame.Heartbeat(var report, var timestamps) -> {
+                lastPeerReport = report;
+                context.listener().onReport(this, report);
+                measureRoundTrip(timestamps);
             }
-        } else if (frame instanceof Frame.Statistics statistics) {
-            context.listener().onStatistics(this, statistics.json());
-        } else if (frame instanceof Frame.Notice notice) {
-            context.listener().onSignal(notice.signal());
-        } else if (frame instanceof Frame.Fragment fragment) {
-            onFragment(fragment);
-        } else if (frame instanceof Frame.GoAway) {
-            context.listener().onGoAway(this);
-            // The acknowledgement promises that no call follows, so it must be sent after all queued calls.
-            outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()));
-        } else if (frame instanceof Frame.GoAwayAck) {
-            goAwayAcknowledged = true;
-        } else {
-            throw new MalformedFrameException("an unexpected frame");
+            case Frame.Ping _ -> send(new Frame.Pong());
+            case Frame.Pong _ -> {} // The arrival is already recorded.
+            case Frame.Poll _ -> {
+                if (statisticsRequested.compareAndSet(false, true)) {
+                    context.listener().onPoll(this);
+                }
+            }
+            case Frame.Statistics(var json) -> context.listener().onStatistics(this, json);
+            case Frame.Notice(var signal) -> context.listener().onSignal(signal);
+            case Frame.Fragment fragment -> onFragment(fragment);
+            case Frame.GoAway _ -> {
+                context.listener().onGoAway(this);
+                // The acknowledgement promises that no call follows, so it must be sent after all queued calls.
+                outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()));
+            }
+            case Frame.GoAwayAck _ -> goAwayAcknowledged = true;
         }
     }
 

@@ -175,14 +175,18 @@ public final class LinkTransport implements AutoCloseable {
         PeerLinks.CallRoute route = registry.isClosed()
                 ? new PeerLinks.Unavailable(LinkRegistry.STOPPING, false)
                 : peer.route(call, target.id(), System.nanoTime());
-        if (route instanceof PeerLinks.UseLink use) {
-            use.link().call(call);
-            if (use.dial()) {
-                dialler.dial(target, peer);
+        boolean mustDial = switch (route) {
+            case PeerLinks.UseLink(var link, boolean dial) -> {
+                link.call(call);
+                yield dial;
             }
-        } else if (route instanceof PeerLinks.Unavailable unavailable) {
-            call.completeNotSent(unavailable.reason(), unavailable.gone());
-        } else if (route instanceof PeerLinks.AwaitDial awaitDial && awaitDial.dial()) {
+            case PeerLinks.Unavailable(var reason, boolean gone) -> {
+                call.completeNotSent(reason, gone);
+                yield false;
+            }
+            case PeerLinks.AwaitDial(boolean dial) -> dial;
+        };
+        if (mustDial) {
             dialler.dial(target, peer);
         }
         return call.outcome();

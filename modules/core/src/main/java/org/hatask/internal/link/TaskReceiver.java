@@ -176,21 +176,15 @@ public record TaskReceiver(
             Frame.Call call, TaskDefinition task, @Nullable Outcome outcome, @Nullable Throwable error) {
         long id = call.correlationId();
         try {
-            if (outcome instanceof Outcome.Succeeded succeeded) {
-                return new Frame.Result(id, codec.writeResult(task, succeeded.value()));
-            } else if (outcome instanceof Outcome.Failed failed) {
-                return new Frame.Error(id, codec.writeError(task, failed));
-            } else if (outcome instanceof Outcome.Refused refused) {
-                return new Frame.Refused(
-                        id,
-                        refused.refusal(),
-                        Math.toIntExact(refused.retryAfter().toMillis()),
-                        refused.message());
-            } else if (outcome instanceof Outcome.Unknown unknown) {
-                return new Frame.Unknown(id, unknown.cause(), unknown.reason());
-            } else if (outcome instanceof Outcome.Cancelled) {
-                return new Frame.Cancelled(id);
-            }
+            return switch (outcome) {
+                case Outcome.Succeeded succeeded -> new Frame.Result(id, codec.writeResult(task, succeeded.value()));
+                case Outcome.Failed failed -> new Frame.Error(id, codec.writeError(task, failed));
+                case Outcome.Refused(var refusal, var message, var retryAfter) -> new Frame.Refused(id, refusal, Math.toIntExact(retryAfter.toMillis()), message);
+                case Outcome.Unknown(var reason, var cause, _) -> new Frame.Unknown(id, cause, reason);
+                case Outcome.Cancelled _ -> new Frame.Cancelled(id);
+                case Outcome.NotSent _, Outcome.Snoozed _, Outcome.Undecoded _ -> internalError(call, error);
+                case null -> internalError(call, error);
+            };
         } catch (RuntimeException | Error e) {
             log.error(
                     "Failed to serialize the result or exception of task {} {}#{}. The caller receives an unknown outcome"
@@ -202,6 +196,9 @@ public record TaskReceiver(
             return new Frame.Unknown(
                     id, Outcome.Unknown.Cause.LOST, "the response could not be serialized; see the node's log");
         }
+    }
+
+    private static Frame.Unknown internalError(Frame.Call call, @Nullable Throwable error) {
         log.error(
                 "Unexpected error in the execution of task {} {}#{}. The caller receives an unknown outcome"
                         + ": the task may have run. Check its effects before you repeat the call",
@@ -209,7 +206,7 @@ public record TaskReceiver(
                 call.taskId(),
                 call.attempt(),
                 error);
-        return new Frame.Unknown(id, Outcome.Unknown.Cause.LOST, "internal error; see the node's log");
+        return new Frame.Unknown(call.correlationId(), Outcome.Unknown.Cause.LOST, "internal error; see the node's log");
     }
 
     private static Frame.Refused refused(Frame.Call call, Refusal refusal, String message) {

@@ -264,10 +264,13 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         if (!participates || resignCause != null || lease.connectedSession() == null) {
             return;
         }
-        Candidacy.ElectionDecision decision = candidacy.evaluate(term() != null);
-        conditions = decision instanceof Candidacy.Lead lead ? lead.conditions() : null;
-        if (decision instanceof Candidacy.StepDown handOver) {
-            handOver(handOver.cause());
+        switch (candidacy.evaluate(term() != null)) {
+            case Candidacy.Lead lead -> conditions = lead.conditions();
+            case Candidacy.NoChange _ -> conditions = null;
+            case Candidacy.StepDown(var cause) -> {
+                conditions = null;
+                handOver(cause);
+            }
         }
         tryAcquire();
     }
@@ -283,21 +286,23 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     }
 
     private void onAttempt(AcquireResult attempt) {
-        if (attempt instanceof Acquired acquired) {
-            lead(acquired.term(), acquired.master());
-            return;
+        if (!(attempt instanceof Acquired)) {
+            enter(attempt == NotAcquired.EMPTY_STORE ? ElectionPhase.UNPREPARED : ElectionPhase.WAITING);
+            if (resignCause != null) {
+                finishResigning();
+                return;
+            }
         }
-        enter(attempt == NotAcquired.EMPTY_STORE ? ElectionPhase.UNPREPARED : ElectionPhase.WAITING);
-        if (resignCause != null) {
-            finishResigning();
-        } else if (attempt instanceof WriteDenied refusal) {
-            reportRefusal("cannot become master", refusal.detail());
-            withdraw(ElectionPhase.REFUSED);
-            loop.schedule(store.sessionTimeout(), inThisState(this::reenterElection));
-        } else if (attempt == NotAcquired.TRY_AGAIN) {
-            tryAcquire();
-        } else if (attempt == NotAcquired.CONDITION_FAILED) {
-            enterElection();
+        switch (attempt) {
+            case Acquired(var term, var master) -> lead(term, master);
+            case WriteDenied(var detail) -> {
+                reportRefusal("cannot become master", detail);
+                withdraw(ElectionPhase.REFUSED);
+                loop.schedule(store.sessionTimeout(), inThisState(this::reenterElection));
+            }
+            case NotAcquired.TRY_AGAIN -> tryAcquire();
+            case NotAcquired.CONDITION_FAILED -> enterElection();
+            case NotAcquired.NOT_NOW, NotAcquired.EMPTY_STORE -> {}
         }
     }
 

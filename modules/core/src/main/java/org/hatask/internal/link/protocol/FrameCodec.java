@@ -67,63 +67,52 @@ public final class FrameCodec {
     @SuppressWarnings("EnumOrdinal") // The order of the constants is part of the wire protocol.
     public static byte[] encode(Frame frame) {
         FieldWriter out = new FieldWriter();
-        if (frame instanceof Frame.Call call) {
-            return out.putLong(call.correlationId())
-                    .putBlock(encodeName(call.task(), MAX_NAME, "task name"))
-                    .putBlock(encodeName(call.signature(), MAX_SIGNATURE, "task signature"))
-                    .putBlock(encodeName(call.taskId(), MAX_NAME, "task id"))
-                    .putInt(call.attempt())
-                    .putInt(call.partition())
-                    .putLong(call.epoch())
-                    .putLong(call.remainingMillis())
-                    .putBlock(TraceHeaders.encode(call.headers()))
-                    .toFrame(CALL, call.arguments());
-        } else if (frame instanceof Frame.Result result) {
-            return out.putLong(result.correlationId()).toFrame(RESULT, result.json());
-        } else if (frame instanceof Frame.Error error) {
-            return out.putLong(error.correlationId()).toFrame(ERROR, error.json());
-        } else if (frame instanceof Frame.Refused refused) {
-            return out.putLong(refused.correlationId())
-                    .putByte(refused.refusal().ordinal() + 1)
-                    .putInt(refused.retryAfterMillis())
-                    .putBlock(encodeText(refused.message()))
-                    .toFrame(REFUSED);
-        } else if (frame instanceof Frame.Unknown unknown) {
-            return out.putLong(unknown.correlationId())
-                    .putByte(unknown.cause().ordinal())
-                    .putBlock(encodeText(unknown.message()))
-                    .toFrame(UNKNOWN);
-        } else if (frame instanceof Frame.Cancelled cancelled) {
-            return out.putLong(cancelled.correlationId()).toFrame(CANCELLED);
-        } else if (frame instanceof Frame.Cancel cancel) {
-            return out.putLong(cancel.correlationId()).toFrame(CANCEL);
-        } else if (frame instanceof Frame.Ask ask) {
-            return out.putLong(ask.correlationId()).toFrame(ASK);
-        } else if (frame instanceof Frame.Waiting waiting) {
-            return out.putLong(waiting.correlationId()).toFrame(WAITING);
-        } else if (frame instanceof Frame.Recall recall) {
-            return out.putLong(recall.correlationId()).toFrame(RECALL);
-        } else if (frame instanceof Frame.Returned returned) {
-            return out.putLong(returned.correlationId()).toFrame(RETURNED);
-        } else if (frame instanceof Frame.Heartbeat heartbeat) {
-            return withTimestamps(encodeHeartbeat(heartbeat.report()), heartbeat.timestamps());
-        } else if (frame instanceof Frame.Fragment part) {
-            return out.putByte(part.last() ? 1 : 0).toFrame(PART, part.bytes());
-        } else if (frame instanceof Frame.Statistics statistics) {
-            return out.toFrame(STATISTICS, statistics.json());
-        } else if (frame instanceof Frame.Notice notice) {
-            return out.putByte(notice.signal().kind().ordinal())
-                    .putByte(notice.signal().hops())
-                    .putBlock(encodeName(notice.signal().subject(), MAX_NAME, "subject"))
-                    .toFrame(SIGNAL);
-        } else if (frame instanceof Frame.Poll) {
-            return out.toFrame(POLL);
-        } else if (frame instanceof Frame.Ping) {
-            return out.toFrame(PING);
-        } else if (frame instanceof Frame.Pong) {
-            return out.toFrame(PONG);
-        }
-        return out.toFrame(frame instanceof Frame.GoAway ? GO_AWAY : GO_AWAY_ACK);
+        return switch (frame) {
+            case Frame.Call call ->
+                out.putLong(call.correlationId())
+                        .putBlock(encodeName(call.task(), MAX_NAME, "task name"))
+                        .putBlock(encodeName(call.signature(), MAX_SIGNATURE, "task signature"))
+                        .putBlock(encodeName(call.taskId(), MAX_NAME, "task id"))
+                        .putInt(call.attempt())
+                        .putInt(call.partition())
+                        .putLong(call.epoch())
+                        .putLong(call.remainingMillis())
+                        .putBlock(TraceHeaders.encode(call.headers()))
+                        .toFrame(CALL, call.arguments());
+            case Frame.Result(long id, var json) -> out.putLong(id).toFrame(RESULT, json);
+            case Frame.Error(long id, var json) -> out.putLong(id).toFrame(ERROR, json);
+            case Frame.Refused refused ->
+                out.putLong(refused.correlationId())
+                        .putByte(refused.refusal().ordinal() + 1)
+                        .putInt(refused.retryAfterMillis())
+                        .putBlock(encodeText(refused.message()))
+                        .toFrame(REFUSED);
+            case Frame.Unknown(long id, var cause, var message) ->
+                out.putLong(id)
+                        .putByte(cause.ordinal())
+                        .putBlock(encodeText(message))
+                        .toFrame(UNKNOWN);
+            case Frame.Cancelled(long id) -> out.putLong(id).toFrame(CANCELLED);
+            case Frame.Cancel(long id) -> out.putLong(id).toFrame(CANCEL);
+            case Frame.Ask(long id) -> out.putLong(id).toFrame(ASK);
+            case Frame.Waiting(long id) -> out.putLong(id).toFrame(WAITING);
+            case Frame.Recall(long id) -> out.putLong(id).toFrame(RECALL);
+            case Frame.Returned(long id) -> out.putLong(id).toFrame(RETURNED);
+            case Frame.Heartbeat(var report, var timestamps) -> withTimestamps(encodeHeartbeat(report), timestamps);
+            case Frame.Fragment(boolean last, var bytes) ->
+                out.putByte(last ? 1 : 0).toFrame(PART, bytes);
+            case Frame.Statistics(var json) -> out.toFrame(STATISTICS, json);
+            case Frame.Notice(var signal) ->
+                out.putByte(signal.kind().ordinal())
+                        .putByte(signal.hops())
+                        .putBlock(encodeName(signal.subject(), MAX_NAME, "subject"))
+                        .toFrame(SIGNAL);
+            case Frame.Poll _ -> out.toFrame(POLL);
+            case Frame.Ping _ -> out.toFrame(PING);
+            case Frame.Pong _ -> out.toFrame(PONG);
+            case Frame.GoAway _ -> out.toFrame(GO_AWAY);
+            case Frame.GoAwayAck _ -> out.toFrame(GO_AWAY_ACK);
+        };
     }
 
     static boolean isCall(byte type) {
