@@ -5,6 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.hatask.HaCluster;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 
@@ -69,10 +70,8 @@ public final class HaTestNode {
             }
         };
         NodeProcess.startDaemon("caller on " + id, () -> cluster.runs().notifyOnStart(started, caller));
-        CompletableFuture.anyOf(started, result)
-                .exceptionally(error -> null)
-                .completeOnTimeout(null, START_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .join();
+        CompletableFuture<?> underWay = CompletableFuture.anyOf(started, result).exceptionally(_ -> null);
+        Timeouts.completeAfter(underWay, null, TimeUnit.SECONDS.toNanos(START_TIMEOUT_SECONDS)).join();
         return result;
     }
 

@@ -7,12 +7,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.supervision.Timeouts;
 
 /**
  * Records the attempts on all nodes in the order in which they start, and implements {@link HaTestCluster#killAfter}. Thread-safe.
@@ -137,9 +137,7 @@ final class RunRecorder {
          */
         @Override
         public void finished(Outcome outcome, long tookNanos) {
-            process.thenAccept(NodeProcess::kill)
-                    .copy()
-                    .completeOnTimeout(null, HaTestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+            Timeouts.completeAfter(process.thenAccept(NodeProcess::kill).copy(), null, HaTestCluster.TIMEOUT.toNanos())
                     .join();
         }
     }
