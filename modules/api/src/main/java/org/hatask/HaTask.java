@@ -24,6 +24,9 @@ import java.lang.annotation.Target;
  * {@linkplain #delivery() durable} task is stored first. With {@code @Scheduled}, a job runs once in the cluster, not
  * once per node. Durable tasks and scheduled runs are <em>stored tasks</em>.
  *
+ * <p>If a task's future is cancelled, {@code join()} and {@code get()} throw a new {@code CancellationException} with the
+ * message "join" or "get". Its cause is the original exception, which gives the reason.
+ *
  * <p>Durations need a unit, as in {@code 500ms}, {@code 30s} or {@code 2h}. Strings may contain <code>${...}</code>
  * placeholders. Properties such as {@code ha.tasks[pricing.price].timeout=5s} override every attribute except
  * {@code name} and {@code delivery}.

@@ -171,7 +171,8 @@ public interface HaTasks {
      * <p>The future fails with the exception of the method, with a {@link java.util.concurrent.CancellationException} if the task was
      * cancelled, or with a {@link HaException}. In particular, the future fails with a {@link HaTaskRejectedException} if the task has expired
      * or was parked. A callback on the future gets each exception, except a {@code CancellationException}, as the cause of a
-     * {@link java.util.concurrent.CompletionException}.
+     * {@link java.util.concurrent.CompletionException}. After a cancellation, {@code join()} and {@code get()} throw a new
+     * {@code CancellationException}, whose cause gives the reason.
      *
      * @param taskId the {@linkplain DurableTask#id() id} of the task
      * @param type the result type; a wrapper class for a primitive type, and {@code Void.class} for {@code void}

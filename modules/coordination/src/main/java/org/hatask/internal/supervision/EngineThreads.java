@@ -15,7 +15,7 @@ public final class EngineThreads {
     private EngineThreads() {}
 
     /**
-     * Returns a daemon thread that is not started. Newer JDKs give a thread that inherits no thread-locals
+     * Returns a daemon thread that is not started. The JDK gives a thread that inherits no thread-locals
      * the system class loader, which does not see the libraries in an executable jar, so the context class loader is set explicitly.
      */
     public static Thread create(String name, Runnable work) {

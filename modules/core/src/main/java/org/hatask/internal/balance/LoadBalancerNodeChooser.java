@@ -2,6 +2,7 @@ package org.hatask.internal.balance;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -41,7 +42,7 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
         }
         try {
             return Optional.ofNullable(response.join()).map(Response::getServer).map(call::resolve);
-        } catch (CompletionException e) {
+        } catch (CompletionException | CancellationException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
     }

@@ -3,6 +3,7 @@ package org.hatask.internal.dispatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -40,8 +41,8 @@ final class AllNodesCall {
                     succeeded.add(part.member().id());
                 }
             } catch (ExecutionException | CancellationException e) {
-                failures.put(
-                        part.member().id(), e instanceof ExecutionException && e.getCause() != null ? e.getCause() : e);
+                // get() wraps a cancellation too, in a CancellationException with the message "get".
+                failures.put(part.member().id(), Objects.requireNonNullElse(e.getCause(), e));
             } catch (InterruptedException e) {
                 parts.forEach(each -> each.result().cancel(true));
                 Thread.currentThread().interrupt();

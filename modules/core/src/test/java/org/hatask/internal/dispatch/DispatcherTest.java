@@ -225,6 +225,33 @@ class DispatcherTest {
     }
 
     @Test
+    void aCallToAllNodesGivesTheReasonOfACancellation() {
+        cluster.setMembers(List.of(self, node("n2")), OperatorCommands.NONE);
+        CancellationException thrown = new CancellationException("No stock");
+        answer.complete(Outcome.Failed.of(thrown));
+
+        assertThatExceptionOfType(AllNodesException.class)
+                .isThrownBy(() -> dispatcher.call(task("evict"), new Object[0]))
+                .withMessageEndingWith("n2: " + thrown)
+                .satisfies(error -> assertThat(error.failures()).isEqualTo(Map.of("n2", thrown)));
+    }
+
+    @Test
+    void theReasonOfACancellationIsTheCauseInJoinButTheExceptionItselfElsewhere() {
+        answer.complete(new Outcome.Cancelled());
+        String reason = "was cancelled after it was dispatched to node n2";
+
+        assertThatExceptionOfType(CancellationException.class)
+                .isThrownBy(() -> callLater().join())
+                .havingCause()
+                .withMessageEndingWith(reason);
+        assertThat(callLater().handle((_, error) -> error).join()).hasMessageEndingWith(reason);
+        assertThatExceptionOfType(CancellationException.class)
+                .isThrownBy(this::call)
+                .withMessageEndingWith(reason);
+    }
+
+    @Test
     void aResponseIsReportedToFailureDetection() throws Throwable {
         answer.complete(new Outcome.Succeeded("x"));
 
