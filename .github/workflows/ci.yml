@@ -38,37 +38,32 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates gcc git gnupg libc6-dev maven procps
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           # .ci/upgrade-check builds an earlier commit. 0 fetches the full history.
           fetch-depth: ${{ matrix.script == 'upgrade-check' && '0' || '1' }}
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
-      # .ci/install takes MySQL, Kubernetes, Docker Compose, Node.js and the older JDKs from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      # .ci/install takes MySQL, Kubernetes, Docker Compose and Node.js from conda-forge.
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       # The cache of setup-java uses $HOME, which in a container is not the home directory that Maven uses.
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: /root/.m2/repository
           key: maven-${{ matrix.script }}-${{ hashFiles('**/pom.xml') }}
           restore-keys: maven-
-      - name: Replace Debian's Maven, which is too old for the static checks
-        working-directory: /opt
-        run: |
-          mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack \
-            -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=/opt -DmarkersDirectory=/opt
-          echo /opt/apache-maven-3.10.3/bin >>"$GITHUB_PATH"
+      - uses: ./.github/actions/setup-maven
       - if: matrix.script == 'upgrade-check'
         run: bash .ci/install
       - run: .ci/${{ matrix.script }}
       - if: failure()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: reports-${{ matrix.script }}
           path: |
