@@ -13,6 +13,14 @@
   <name>HA Task: sample cluster</name>
   <description>The tool behind sample-app/cluster, and the tests that kill and pause real processes</description>
 
+  <properties>
+    <!-- The versions of sample-app, with whose libraries the tool runs. -->
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-cloud.version>2026.0.1</spring-cloud.version>
+    <tomcat.version>11.0.30</tomcat.version>
+    <netty.version>4.2.22.Final</netty.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>

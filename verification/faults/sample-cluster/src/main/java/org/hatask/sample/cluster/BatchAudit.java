@@ -1,6 +1,5 @@
 package org.hatask.sample.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -10,6 +9,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
 
 /** Starts a revaluation, which is a batch with one task per contract, and checks its total. Used by one thread. */
 final class BatchAudit {
@@ -31,7 +31,7 @@ final class BatchAudit {
             if (!response.isOk()) {
                 throw new IOException(response.toString());
             }
-            this.id = response.body().path("id").asText();
+            this.id = response.body().path("id").asString();
         } catch (IOException e) {
             throw new ClusterException("Cannot start the revaluation: " + e.getMessage());
         }

@@ -1,11 +1,11 @@
 package org.hatask.sample.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.StreamSupport;
 import org.hatask.support.Polling;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The part of the drill in which a node stays alive under load, but every task on that node throws.
@@ -63,9 +63,9 @@ record BrokenNodeScene(NodeProcess node, NodeProcess observer, Load load, Timeli
         JsonNode report = Polling.untilPresent(TIMEOUT, () -> CLIENT.ha(observer.uri()))
                 .orElseThrow(() -> new ClusterException(observer.id() + " does not respond at /actuator/ha."));
         return StreamSupport.stream(report.at("/failureDetection/findings").spliterator(), false)
-                .filter(finding -> finding.path("node").asText().equals(node.id()))
-                .map(finding -> node.id() + " is " + finding.path("kind").asText() + ": "
-                        + finding.path("reason").asText())
+                .filter(finding -> finding.path("node").asString().equals(node.id()))
+                .map(finding -> node.id() + " is " + finding.path("kind").asString() + ": "
+                        + finding.path("reason").asString())
                 .toList();
     }
 

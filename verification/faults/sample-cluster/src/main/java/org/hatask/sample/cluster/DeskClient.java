@@ -1,9 +1,5 @@
 package org.hatask.sample.cluster;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
@@ -14,6 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.hatask.sample.booking.TradeOrder;
 import org.hatask.support.net.TestHttp;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.JsonNodeFactory;
 
 /** An HTTP client for the sample's API and its actuator endpoints. Thread-safe. */
 final class DeskClient {
@@ -116,10 +116,10 @@ final class DeskClient {
     /** Returns whether the node has joined as a backup, which refuses web traffic and so is never healthy. */
     boolean isBackup(URI node) {
         return ha(node).filter(ha -> {
-                    String id = ha.path("node").path("id").asText();
-                    return ha.path("topology").asText().equals("primary-backup")
-                            && ha.path("members").findValuesAsText("id").contains(id)
-                            && !ha.path("master").path("id").asText(id).equals(id);
+                    String id = ha.path("node").path("id").asString();
+                    return ha.path("topology").asString().equals("primary-backup")
+                            && ha.path("members").findValuesAsString("id").contains(id)
+                            && !ha.path("master").path("id").asString(id).equals(id);
                 })
                 .isPresent();
     }
@@ -150,8 +150,8 @@ final class DeskClient {
     private static JsonNode json(String text) {
         try {
             return JSON.readTree(text);
-        } catch (JsonProcessingException e) {
-            return JsonNodeFactory.instance.textNode(text);
+        } catch (JacksonException e) {
+            return JsonNodeFactory.instance.stringNode(text);
         }
     }
 }

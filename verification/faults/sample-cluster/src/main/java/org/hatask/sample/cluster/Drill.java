@@ -1,6 +1,5 @@
 package org.hatask.sample.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -21,6 +20,7 @@ import org.hatask.sample.cluster.MasterMonitor.Observation;
 import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.OptionContract;
 import org.hatask.support.Polling;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Kills the master under load, restarts it, breaks another node, and checks that no call failed, no trade was lost, no finished step ran
@@ -291,7 +291,7 @@ final class Drill {
         for (NodeProcess node : cluster.nodes()) {
             try {
                 DeskClient.Response response = new DeskClient(Duration.ofSeconds(20)).report(node.uri());
-                String by = response.body().path("node").asText();
+                String by = response.body().path("node").asString();
                 boolean complete =
                         response.body().path("trades").asLong() == audit.rows().size();
                 verdict.check(

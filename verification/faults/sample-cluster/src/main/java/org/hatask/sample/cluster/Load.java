@@ -264,7 +264,7 @@ final class Load implements AutoCloseable {
                             account,
                             start,
                             Instant.now(),
-                            response.body().path("node").asText(),
+                            response.body().path("node").asString(),
                             response.body().path("epoch").asLong(),
                             attempts - 1,
                             ""));
@@ -280,7 +280,7 @@ final class Load implements AutoCloseable {
                     break;
                 }
                 refusals.merge(
-                        response.status() + " " + response.body().path("title").asText(), 1, Integer::sum);
+                        response.status() + " " + response.body().path("title").asString(), 1, Integer::sum);
                 Polling.pause(RESEND_DELAY);
             } catch (IOException e) {
                 last = target.get().id() + ": " + e;
@@ -296,6 +296,6 @@ final class Load implements AutoCloseable {
      * header and rejects the request. The application has not received the request, so a retry is safe.
      */
     private static boolean isFromStoppingServer(Response response) {
-        return response.status() == 400 && response.body().isTextual();
+        return response.status() == 400 && response.body().isString();
     }
 }

@@ -1,6 +1,5 @@
 package org.hatask.sample.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -16,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.hatask.sample.cluster.Rotation.Target;
 import org.hatask.support.Polling;
+import tools.jackson.databind.JsonNode;
 
 /** Polls the status of every node, and records each master that any node reports for each epoch. Thread-safe. */
 final class MasterMonitor implements AutoCloseable {
@@ -114,8 +114,8 @@ final class MasterMonitor implements AutoCloseable {
         }
         // The role and the master can be read a moment apart,
         // so only a repeated contradiction counts as a second master.
-        String self = body.path("node").path("id").asText();
-        boolean claims = "MASTER".equals(body.path("node").path("role").asText());
+        String self = body.path("node").path("id").asString();
+        boolean claims = "MASTER".equals(body.path("node").path("role").asString());
         boolean contradicts =
                 claims && master.isPresent() && !master.get().master.equals(self);
         if (contradicts && !contradicting.add(by)) {
@@ -129,14 +129,14 @@ final class MasterMonitor implements AutoCloseable {
     private static Optional<Observation> observation(JsonNode named, String idField, Instant at, String by) {
         JsonNode id = named.path(idField);
         JsonNode epoch = named.path("epoch");
-        return id.isTextual() && epoch.isNumber()
-                ? Optional.of(new Observation(epoch.asLong(), id.asText(), instant(named.path("since")), at, by))
+        return id.isString() && epoch.isNumber()
+                ? Optional.of(new Observation(epoch.asLong(), id.asString(), instant(named.path("since")), at, by))
                 : Optional.empty();
     }
 
     private static Optional<Instant> instant(JsonNode text) {
         try {
-            return text.isTextual() ? Optional.of(Instant.parse(text.asText())) : Optional.empty();
+            return text.isString() ? Optional.of(Instant.parse(text.asString())) : Optional.empty();
         } catch (DateTimeParseException e) {
             return Optional.empty();
         }

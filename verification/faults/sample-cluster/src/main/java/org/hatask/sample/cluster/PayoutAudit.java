@@ -25,7 +25,7 @@ record PayoutAudit(Database database, DeskClient client, String id) {
             if (!response.isOk()) {
                 throw new IOException(response.toString());
             }
-            String id = response.body().path("id").asText();
+            String id = response.body().path("id").asString();
             Polling.until(timeout, () -> client.task(node, id).path("stepCount").asInt() > 0);
             return new PayoutAudit(database, client, id);
         } catch (IOException e) {
@@ -36,7 +36,7 @@ record PayoutAudit(Database database, DeskClient client, String id) {
     void verify(NodeProcess killed, Duration timeout, Verdict verdict) {
         Polling.until(
                 timeout,
-                () -> client.task(killed.uri(), id).at("/task/state").asText().equals("SUCCEEDED"));
+                () -> client.task(killed.uri(), id).at("/task/state").asString().equals("SUCCEEDED"));
         List<String> transfers = nodes("transfer");
         List<String> notifications = nodes("notify");
         verdict.check(

@@ -1,7 +1,5 @@
 package org.hatask.sample.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -14,6 +12,8 @@ import java.util.stream.Collectors;
 import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.PricingService;
 import org.hatask.support.Polling;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.StringNode;
 
 /** Values a portfolio twice, once undisturbed and once while a node is killed, and compares the totals. Used by one thread. */
 final class PortfolioAudit {
@@ -69,7 +69,7 @@ final class PortfolioAudit {
                 isEqual,
                 "the total of the portfolio equals the undisturbed one",
                 isEqual
-                        ? response.path("total").asText()
+                        ? response.path("total").asString()
                         : "expected " + undisturbed.path("total") + " in " + response);
     }
 
@@ -78,7 +78,7 @@ final class PortfolioAudit {
         try {
             return client.valuePortfolio(node, csv).body();
         } catch (IOException e) {
-            return TextNode.valueOf(e.toString());
+            return StringNode.valueOf(e.toString());
         }
     }
 

@@ -3,7 +3,6 @@ package org.hatask.sample.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Other nodes take over the mastership and the claimed tasks of a killed node, but not those of a paused node. Sessions and leases
@@ -53,7 +53,8 @@ class CrashTakeoverIT extends ProcessTest {
         Observation first = awaitAgreement();
         NodeProcess master = startTask("lead");
         // ZooKeeper may grant a shorter session than a node requests.
-        assertThat(haReport(master).at("/coordination/sessionTimeout").asText()).isEqualTo(SESSION.toString());
+        assertThat(haReport(master).at("/coordination/sessionTimeout").asString())
+                .isEqualTo(SESSION.toString());
 
         master.pause();
         Polling.pause(PAUSE);

@@ -70,7 +70,7 @@ class OperatedTopologiesIT extends ProcessTest {
         Observation primary = awaitAgreement();
         String backup = other(primary.master());
         Response priced = client.price(cluster.node(backup).uri(), "OPT-0001");
-        assertThat(priced.body().path("node").asText()).isEqualTo(primary.master());
+        assertThat(priced.body().path("node").asString()).isEqualTo(primary.master());
         assertThat(book(backup).status()).isEqualTo(200);
 
         cluster.node(primary.master()).kill();
@@ -91,7 +91,7 @@ class OperatedTopologiesIT extends ProcessTest {
         Response answer = client.command(cluster.node(backup).uri(), "promote", backup);
         assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
         Response booked = book(backup);
-        assertThat(booked.body().path("node").asText()).isEqualTo(backup);
+        assertThat(booked.body().path("node").asString()).isEqualTo(backup);
         verifyConfirmationsAndMasters();
     }
 
@@ -104,7 +104,7 @@ class OperatedTopologiesIT extends ProcessTest {
                 .as(standby(primary.master()))
                 .isTrue();
         assertThat(standby(backup)).isEqualTo("STANDBY 0 of 3");
-        assertThat(book(backup).body().path("node").asText()).isEqualTo(primary.master());
+        assertThat(book(backup).body().path("node").asString()).isEqualTo(primary.master());
 
         cluster.node(primary.master()).kill();
         Response refused = awaitRefusal(backup);
@@ -113,7 +113,7 @@ class OperatedTopologiesIT extends ProcessTest {
         assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
         Response booked = book(backup);
 
-        assertThat(booked.body().path("node").asText()).isEqualTo(backup);
+        assertThat(booked.body().path("node").asString()).isEqualTo(backup);
         await().untilAsserted(() -> assertThat(standby(backup)).isEqualTo("ACTIVE 3 of 3"));
         verifyConfirmationsAndMasters();
     }
@@ -121,7 +121,7 @@ class OperatedTopologiesIT extends ProcessTest {
     private String standby(String node) {
         return client.ha(cluster.node(node).uri())
                 .map(ha -> ha.path("standby"))
-                .map(standby -> standby.path("state").asText() + " "
+                .map(standby -> standby.path("state").asString() + " "
                         + standby.path("started").asInt() + " of "
                         + standby.path("total").asInt())
                 .orElse("no answer");

@@ -2,7 +2,6 @@ package org.hatask.sample.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** The real tools accept the files of the deployment recipes. {@link SeparateHostsIT} runs the recipes' settings. */
 @Proof
@@ -108,13 +108,13 @@ class RecipeFilesIT {
     /** Returns the value that a variable of the Deployment gets from its secret. */
     private String secretOf(String variable) throws IOException {
         JsonNode reference = Recipes.container("Deployment").path("env").findParents("valueFrom").stream()
-                .filter(entry -> entry.path("name").asText().equals(variable))
+                .filter(entry -> entry.path("name").asString().equals(variable))
                 .findFirst()
                 .orElseThrow()
                 .at("/valueFrom/secretKeyRef");
         return shell("kubectl get secret %s -o jsonpath={.data.%s} | base64 -d"
                 .formatted(
-                        reference.path("name").asText(), reference.path("key").asText()));
+                        reference.path("name").asString(), reference.path("key").asString()));
     }
 
     /** Runs commands whose {@code kubectl} uses the API server of this test. The last command must succeed. */
@@ -168,12 +168,12 @@ class RecipeFilesIT {
 
     private String create(String manifest) {
         JsonNode object = Recipes.parse(manifest);
-        String version = object.path("apiVersion").asText();
+        String version = object.path("apiVersion").asString();
         String path = "/%s/%s/namespaces/default/%ss?fieldValidation=Strict&dryRun=All"
                 .formatted(
                         version.contains("/") ? "apis" : "api",
                         version,
-                        object.path("kind").asText().toLowerCase(Locale.ROOT));
+                        object.path("kind").asString().toLowerCase(Locale.ROOT));
         return request(
                 path, "--header", "Content-Type: application/yaml", "--header", "Expect:", "--data-binary", manifest);
     }

@@ -1,7 +1,5 @@
 package org.hatask.sample.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +11,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.hatask.support.Documentation;
 import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Reads the recipes of {@code docs/guides/deployment.md}, so that the tests run what a reader copies. */
 final class Recipes {
@@ -63,7 +63,7 @@ final class Recipes {
         parse(Files.readString(SAMPLE.resolve("compose.yaml")))
                 .at("/x-node/environment")
                 .properties()
-                .forEach(entry -> variables.put(entry.getKey(), entry.getValue().asText()));
+                .forEach(entry -> variables.put(entry.getKey(), entry.getValue().asString()));
         variables.replace("HA_SECURITY_KEY", KEY);
         return variables;
     }
@@ -72,7 +72,7 @@ final class Recipes {
     static JsonNode container(String kind) throws IOException {
         return manifests().stream()
                 .map(Recipes::parse)
-                .filter(object -> object.path("kind").asText().equals(kind))
+                .filter(object -> object.path("kind").asString().equals(kind))
                 .findFirst()
                 .orElseThrow()
                 .at("/spec/template/spec/containers/0");
@@ -96,11 +96,11 @@ final class Recipes {
         Map<String, String> variables = new HashMap<>(
                 Map.of("KUBERNETES_SERVICE_HOST", "10.96.0.1", "KUBERNETES_SERVICE_PORT", "443", "HOSTNAME", name));
         for (JsonNode variable : container.path("env")) {
-            String reference = variable.at("/valueFrom/fieldRef/fieldPath").asText()
-                    + variable.at("/valueFrom/secretKeyRef/key").asText();
+            String reference = variable.at("/valueFrom/fieldRef/fieldPath").asString()
+                    + variable.at("/valueFrom/secretKeyRef/key").asString();
             variables.put(
-                    variable.path("name").asText(),
-                    reference.isEmpty() ? variable.path("value").asText() : references.get(reference));
+                    variable.path("name").asString(),
+                    reference.isEmpty() ? variable.path("value").asString() : references.get(reference));
         }
         return variables;
     }

@@ -2,10 +2,6 @@ package org.hatask.sample.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +27,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * Runs the sample with the settings of the {@link Recipes} on separate hosts, which are network namespaces. The hosts
@@ -225,7 +225,7 @@ class SeparateHostsIT {
     private Node awaitMaster() {
         await("all nodes agree on the members and the master", () -> {
             Set<String> masters = new HashSet<>();
-            nodes.forEach(node -> masters.add(node.ha("master").path("id").asText()));
+            nodes.forEach(node -> masters.add(node.ha("master").path("id").asString()));
             return masters.size() == 1
                     && nodes.stream()
                             .allMatch(node -> node.ha("members").path("members").size() == nodes.size())
@@ -238,8 +238,8 @@ class SeparateHostsIT {
         await(
                 "the status of all nodes is OK",
                 () -> nodes.stream()
-                        .allMatch(
-                                node -> node.ha("status").path("level").asText().equals("OK")));
+                        .allMatch(node ->
+                                node.ha("status").path("level").asString().equals("OK")));
     }
 
     private void assertCallsCrossTheNetwork() {
@@ -247,7 +247,7 @@ class SeparateHostsIT {
         for (Node caller : nodes) {
             Set<String> executors = new HashSet<>();
             await("every node has executed a call of " + caller.id(), () -> {
-                executors.addAll(caller.json("/price/OPT-0001").findValuesAsText("node"));
+                executors.addAll(caller.json("/price/OPT-0001").findValuesAsString("node"));
                 return executors.size() == nodes.size();
             });
         }
@@ -255,12 +255,12 @@ class SeparateHostsIT {
 
     private void assertProbesPass(JsonNode container) {
         for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
-            String path = container.path(probe).at("/httpGet/path").asText();
+            String path = container.path(probe).at("/httpGet/path").asString();
             await(
                     probe + " passes",
                     () -> nodes.stream()
                             .allMatch(node ->
-                                    node.json(path).path("status").asText().equals("UP")));
+                                    node.json(path).path("status").asString().equals("UP")));
         }
     }
 
@@ -291,11 +291,11 @@ class SeparateHostsIT {
     private record Node(NetworkNamespace host, JavaProcess process) {
 
         String id() {
-            return ha("node").path("id").asText();
+            return ha("node").path("id").asString();
         }
 
         boolean isMaster() {
-            return ha("node").path("role").asText().equals("MASTER");
+            return ha("node").path("role").asString().equals("MASTER");
         }
 
         JsonNode ha(String section) {
@@ -318,7 +318,7 @@ class SeparateHostsIT {
                 return JSON.readTree(
                         host.execute(Stream.concat(curl, Stream.of(options)).toArray(String[]::new))
                                 .output());
-            } catch (IOException e) {
+            } catch (JacksonException e) {
                 return MissingNode.getInstance();
             }
         }
