@@ -180,23 +180,58 @@ public final class AttemptRunner {
     /** Submits the attempt of a RUNNING record, unless the lease was lost, the task was cancelled or the node has started to stop. */
     private void execute(ClaimedTask claimed, long epoch) {
         TaskRecord record = claimed.record();
-        UnaryOperator<TaskRecord> replacement;
+        UnaryOperator<TaskRecord> replacement = askFeatures(claimed);
+        if (replacement != null) {
+            finish(claimed, replacement);
+            return;
+        }
+        Attempt attempt = newAttempt(claimed.task(), record, epoch);
+        if (!lease.isHeldBy(claimed.worker()) || record.cancelRequested() || !claimedTasks.start(claimed, attempt)) {
+            finish(claimed, this::releaseInPlace);
+            return;
+        }
+        AttemptJournal journal = new AttemptJournal(
+                claimed, changeWriter, store.journal(), claimChecks, codec, rules, failuresAfterCommit);
+        CompletableFuture<Outcome> outcome;
         try {
-            replacement = askFeatures(claimed);
+            outcome = executor.submitStored(attempt, () -> readArguments(claimed.task(), record), journal);
+        } catch (RuntimeException | Error e) {
+            log.error(
+                    "Task {} could not be submitted to the executor. The task returns to the task store to run later",
+                    claimed,
+                    e);
+            finish(claimed, this::releaseAfterError);
+            return;
+        }
+        boolean awaitsEnd = record.isExclusive() || claimed.holdsLimit();
+        whenComplete(withTimeout(outcome, attempt, awaitsEnd), (result, error) -> {
+            keepSlotUntilDone(claimed, outcome);
+            finishAttempt(claimed, journal, result, error);
+        });
+    }
+
+    /** Returns the change to store instead of the attempt, because a feature wants that or has failed; otherwise null. */
+    private @Nullable UnaryOperator<TaskRecord> askFeatures(ClaimedTask claimed) {
+        try {
+            for (TaskFeature feature : features) {
+                Optional<UnaryOperator<TaskRecord>> replacement = feature.beforeAttempt(claimed);
+                if (replacement.isPresent()) {
+                    return replacement.get();
+                }
+            }
+            return null;
         } catch (RuntimeException e) {
             log.warn(
                     "Task {} could not be started and returns to the task store to run later: {}",
                     claimed,
                     e.getMessage());
-            replacement = this::releaseAfterError;
+            return this::releaseAfterError;
         }
-        if (replacement != null) {
-            finish(claimed, replacement);
-            return;
-        }
-        TaskDefinition task = claimed.task();
+    }
+
+    private Attempt newAttempt(TaskDefinition task, TaskRecord record, long epoch) {
         StoredContext context = StoredContext.parse(record.context());
-        Attempt attempt = Attempt.ofRun(
+        return Attempt.ofRun(
                 task,
                 record.id(),
                 record.attempt(),
@@ -206,76 +241,63 @@ public final class AttemptRunner {
                 record.submittedBy(),
                 context.values(),
                 context.trace());
-        if (!lease.isHeldBy(claimed.worker()) || record.cancelRequested() || !claimedTasks.start(claimed, attempt)) {
-            finish(claimed, this::releaseInPlace);
-            return;
-        }
-        AttemptJournal journal = new AttemptJournal(
-                claimed, changeWriter, store.journal(), claimChecks, codec, rules, failuresAfterCommit);
-        CompletableFuture<Outcome> outcome;
-        try {
-            outcome = executor.submitStored(attempt, () -> readArguments(task, record), journal);
-        } catch (RuntimeException | Error e) {
-            log.error(
-                    "Task {} could not be submitted to the executor. The task returns to the task store to run later",
-                    claimed,
-                    e);
-            finish(claimed, this::releaseAfterError);
-            return;
-        }
-        CompletableFuture<Outcome> awaited = outcome.copy();
-        // An exclusive task and a task that holds a limit are awaited until they end.
-        // Otherwise the next task could overlap a method that ignores its interrupt.
-        if (!record.isExclusive() && !claimed.holdsLimit() && !attempt.timeout().equals(TaskDefinition.NO_LIMIT)) {
-            Timeouts.completeAfter(
-                    awaited,
-                    new Outcome.Unknown("the task did not finish within " + attempt.deadlineText(), true),
-                    attempt.timeout().plus(TIMEOUT_GRACE).toNanos());
-        }
-        whenComplete(awaited, (result, error) -> {
-            if (!outcome.isDone()) {
-                // The method may still hold a connection, and the slots protect the application's pool.
-                claimedTasks.keepSlot(claimed);
-                whenComplete(outcome, (late, lateError) -> {
-                    claimedTasks.freeKeptSlot(claimed);
-                    listener.onCapacityChanged(claimed);
-                    startWaitingTasks();
-                });
-            }
-            TaskRecord committed = journal.transactions().committedRecord();
-            if (committed != null) {
-                finishCommitted(claimed, committed);
-                return;
-            }
-            AttemptTransactions transactions = journal.transactions();
-            Outcome judged = rules.afterShutdownRule(
-                    claimed, transactions.withRealCause(result), transactions::mayHaveStoredStep);
-            if (result instanceof Outcome.Failed failed) {
-                noteFailure(claimed, failed, judged);
-            }
-            Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
-            UnaryOperator<TaskRecord> end = rules.finalTransition(claimed, judged, error);
-            UnaryOperator<TaskRecord> transition = running -> journal.endWithReset(running, end);
-            // A success stores no trace id, which keeps the usual record small.
-            finish(
-                    claimed,
-                    result instanceof Outcome.Succeeded
-                            ? transition
-                            : running -> transition.apply(journal.withTraceId(running)),
-                    thrown);
-            startWaitingTasks();
-        });
     }
 
-    /** Returns the change that a feature wants to store instead of the attempt, or null. */
-    private @Nullable UnaryOperator<TaskRecord> askFeatures(ClaimedTask claimed) {
-        for (TaskFeature feature : features) {
-            Optional<UnaryOperator<TaskRecord>> replacement = feature.beforeAttempt(claimed);
-            if (replacement.isPresent()) {
-                return replacement.get();
-            }
+    /**
+     * Returns a copy of the future that also completes if the method ignores the interrupt at its timeout.
+     *
+     * @param awaitsEnd whether to wait for such a method, because the next exclusive or limited task would overlap the method
+     */
+    private static CompletableFuture<Outcome> withTimeout(
+            CompletableFuture<Outcome> outcome, Attempt attempt, boolean awaitsEnd) {
+        return awaitsEnd || attempt.timeout().equals(TaskDefinition.NO_LIMIT)
+                ? outcome.copy()
+                : Timeouts.completeAfter(
+                        outcome.copy(),
+                        new Outcome.Unknown("the task did not finish within " + attempt.deadlineText(), true),
+                        attempt.timeout().plus(TIMEOUT_GRACE).toNanos());
+    }
+
+    /** A method that outlasts its timeout may still hold a connection, and the slots protect the application's pool. */
+    private void keepSlotUntilDone(ClaimedTask claimed, CompletableFuture<Outcome> outcome) {
+        if (!outcome.isDone()) {
+            claimedTasks.keepSlot(claimed);
+            whenComplete(outcome, (_, _) -> {
+                claimedTasks.freeKeptSlot(claimed);
+                listener.onCapacityChanged(claimed);
+                startWaitingTasks();
+            });
         }
-        return null;
+    }
+
+    /**
+     * Stores the outcome of an attempt, and starts the next tasks.
+     *
+     * @param result null if the engine failed with {@code error}
+     */
+    private void finishAttempt(
+            ClaimedTask claimed, AttemptJournal journal, @Nullable Outcome result, @Nullable Throwable error) {
+        AttemptTransactions transactions = journal.transactions();
+        TaskRecord committed = transactions.committedRecord();
+        if (committed != null) {
+            finishCommitted(claimed, committed);
+            return;
+        }
+        Outcome judged =
+                rules.afterShutdownRule(claimed, transactions.withRealCause(result), transactions::mayHaveStoredStep);
+        Throwable thrown = error;
+        if (result instanceof Outcome.Failed failed) {
+            noteFailure(claimed, failed, judged);
+            thrown = failed.error();
+        }
+        UnaryOperator<TaskRecord> end = rules.finalTransition(claimed, judged, error);
+        // A success stores no trace id, which keeps the usual record small.
+        boolean storesTraceId = !(result instanceof Outcome.Succeeded);
+        finish(
+                claimed,
+                running -> journal.endWithReset(storesTraceId ? journal.withTraceId(running) : running, end),
+                thrown);
+        startWaitingTasks();
     }
 
     public @Nullable Object[] readArguments(TaskDefinition task, TaskRecord record) {
