@@ -11,7 +11,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
@@ -38,6 +37,29 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
 
     /** The largest number of tasks that an error message lists. */
     private static final int MAX_LISTED_TASKS = 20;
+
+    /** A submission with its id, before the task store has been asked for the time. */
+    private record Request(Submission submission, String id) {}
+
+    /**
+     * A submission with the record to write.
+     *
+     * @param expected the earlier task with the same idempotency key, if one was looked up and found; otherwise the record itself
+     */
+    private record NewTask(Submission submission, TaskRecord record, TaskRecord expected) {
+
+        NewTask expecting(TaskRecord stored) {
+            return new NewTask(submission, record, stored);
+        }
+
+        boolean replacesWaiting() {
+            return submission.options().replacesWaiting();
+        }
+
+        boolean isKnownDuplicate() {
+            return !replacesWaiting() && !expected.id().equals(record.id());
+        }
+    }
 
     /** Returns the user and the registered values of the current thread, for a call that is submitted later. */
     String captureValues(CheckedCall call) {
@@ -119,28 +141,26 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             Consumer<RuntimeException> notStored) {
 
         BaomidouTransaction.refuseSubmission(submissions.get(0).call().task().name());
-        List<String> ids = new ArrayList<>(submissions.size());
-        submissions.forEach(submission -> ids.add(newIds.get()));
+        List<Request> requests = new ArrayList<>(submissions.size());
+        submissions.forEach(submission -> requests.add(new Request(submission, newIds.get())));
+        Supplier<String> description = describeLater(requests);
         try {
             TaskStore store = access.store();
-            List<TaskRecord> records = toRecords(submissions, ids, store.now());
-            Runnable onStored = afterStoring(records, stored);
-            KeyOwnerCheck owners = ownerCheck(submissions, ids);
+            List<NewTask> tasks = newTasks(requests, store.now(), AttemptJournal.currentTaskSkipsDefault());
+            Runnable onStored = afterStoring(tasks, stored);
             if (Transaction.isOpen() && !store.joinsTransaction()) {
+                List<TaskRecord> records = recordsOf(tasks);
                 records.forEach(store::requireStorable);
-                owners.checkAhead(records, store, TransactionScope::findRegistered);
-                List<TaskRecord> expected = IntStream.range(0, ids.size())
-                        .mapToObj(i -> expectedRecord(
-                                records.get(i), submissions.get(i).options().replacesWaiting()))
-                        .toList();
-                Transaction.defer(deferred(submissions, records, expected, onStored, notStored));
-                return expected;
+                ownerCheck(tasks).checkAhead(records, store, TransactionScope::findRegistered);
+                tasks.replaceAll(task -> task.expecting(expectedRecord(task)));
+                Transaction.defer(deferred(tasks, description.get(), onStored, notStored));
+                return tasks.stream().map(NewTask::expected).toList();
             }
-            List<TaskRecord> storedRecords = write(store, submissions, records, owners, false);
-            Transaction.afterJoinedWrite(describeLater(submissions, ids), onStored, notStored);
+            List<TaskRecord> storedRecords = write(store, tasks, false);
+            Transaction.afterJoinedWrite(description, onStored, notStored);
             return storedRecords;
         } catch (RuntimeException e) {
-            Transaction.logIfSwallowed(describe(submissions, ids), e);
+            Transaction.logIfSwallowed(description.get(), e);
             throw e;
         }
     }
@@ -160,26 +180,26 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
         if (!Transaction.isOpen(context) || mode.get().staging() != null) {
             return false;
         }
-        List<Submission> submissions = List.of(submission);
-        List<String> ids = List.of(access.nextId());
+        List<Request> requests = List.of(new Request(submission, access.nextId()));
         boolean skipsDefaultHandler = AttemptJournal.currentTaskSkipsDefault();
         Transaction.defer(context, () -> {
             TaskStore store = access.store();
-            TaskRecord record = toRecord(submission, ids.get(0), store.now(), skipsDefaultHandler);
-            List<TaskRecord> records = List.of(record);
-            ownerCheck(submissions, ids).checkAhead(records, store);
-            TaskRecord expected = Optional.ofNullable(record.idempotencyKey())
-                    .flatMap(key -> store.findWithoutValues(record.task(), key))
-                    .orElse(record);
-            return deferred(submissions, records, List.of(expected), afterStoring(records, () -> {}), reason -> {});
+            List<NewTask> tasks = newTasks(requests, store.now(), skipsDefaultHandler);
+            ownerCheck(tasks).checkAhead(recordsOf(tasks), store);
+            tasks.replaceAll(task -> Optional.ofNullable(task.record().idempotencyKey())
+                    .flatMap(key -> store.findWithoutValues(task.record().task(), key))
+                    .map(task::expecting)
+                    .orElse(task));
+            return deferred(tasks, describeLater(requests).get(), afterStoring(tasks, () -> {}), _ -> {});
         });
         return true;
     }
 
     /** Returns the callback that wakes a node. It keeps no record, because a long transaction would otherwise hold all of its arguments. */
-    private Runnable afterStoring(List<TaskRecord> records, Runnable stored) {
-        List<String> dueTasks = new ArrayList<>(records.size());
-        for (TaskRecord record : records) {
+    private Runnable afterStoring(List<NewTask> tasks, Runnable stored) {
+        List<String> dueTasks = new ArrayList<>(tasks.size());
+        for (NewTask task : tasks) {
+            TaskRecord record = task.record();
             if (record.isDue(record.submittedAt())) {
                 dueTasks.add(record.task());
             }
@@ -190,99 +210,82 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
         };
     }
 
-    /** @param expected for each record, the earlier task with its idempotency key, or else the record itself */
     private DeferredSubmission deferred(
-            List<Submission> submissions,
-            List<TaskRecord> records,
-            List<TaskRecord> expected,
-            Runnable onStored,
-            Consumer<RuntimeException> notStored) {
+            List<NewTask> tasks, String description, Runnable onStored, Consumer<RuntimeException> notStored) {
         TaskStore store = access.store();
-        List<String> ids = records.stream().map(TaskRecord::id).toList();
-        List<TaskRecord> newTasks = IntStream.range(0, ids.size())
-                .filter(i -> submissions.get(i).options().replacesWaiting()
-                        || expected.get(i).id().equals(ids.get(i)))
-                .mapToObj(records::get)
+        List<TaskRecord> withoutDuplicates = tasks.stream()
+                .filter(task -> !task.isKnownDuplicate())
+                .map(NewTask::record)
                 .toList();
         DeferredSubmission.Write write = hasPlaceholders -> {
-            write(store, submissions, records, ownerCheck(submissions, ids), hasPlaceholders);
+            write(store, tasks, hasPlaceholders);
             onStored.run();
         };
-        return new DeferredSubmission(store, describe(submissions, ids), newTasks, write, notStored);
+        return new DeferredSubmission(store, description, withoutDuplicates, write, notStored);
     }
 
-    private KeyOwnerCheck ownerCheck(List<Submission> submissions, List<String> ids) {
+    private KeyOwnerCheck ownerCheck(List<NewTask> tasks) {
         Map<String, Submission> withKey = new HashMap<>();
-        for (int i = 0; i < ids.size(); i++) {
-            if (submissions.get(i).options().idempotencyKey() != null) {
-                withKey.put(ids.get(i), submissions.get(i));
+        for (NewTask task : tasks) {
+            if (task.submission().options().idempotencyKey() != null) {
+                withKey.put(task.record().id(), task.submission());
             }
         }
         return new KeyOwnerCheck(engine.codec(), contexts(), withKey);
     }
 
-    private static String describe(List<Submission> submissions, List<String> ids) {
-        return describeLater(submissions, ids).get();
-    }
-
     /** Returns a supplier that keeps only names and ids. */
-    private static Supplier<String> describeLater(List<Submission> submissions, List<String> ids) {
-        String[] names = new String[Math.min(ids.size(), MAX_LISTED_TASKS)];
-        for (int i = 0; i < names.length; i++) {
-            names[i] = submissions.get(i).call().task().name();
+    private static Supplier<String> describeLater(List<Request> requests) {
+        List<Map.Entry<String, String>> listed = new ArrayList<>();
+        for (Request request : requests.subList(0, Math.min(requests.size(), MAX_LISTED_TASKS))) {
+            listed.add(Map.entry(request.submission().call().task().name(), request.id()));
         }
-        return () -> IntStream.range(0, names.length)
-                .mapToObj(i -> names[i] + " " + ids.get(i))
-                .collect(Collectors.joining(
-                        ", ",
-                        "the submission of task ",
-                        ids.size() > MAX_LISTED_TASKS ? " and " + (ids.size() - MAX_LISTED_TASKS) + " more" : ""));
+        int more = requests.size() - listed.size();
+        return () -> listed.stream()
+                .map(task -> task.getKey() + " " + task.getValue())
+                .collect(Collectors.joining(", ", "the submission of task ", more > 0 ? " and " + more + " more" : ""));
     }
 
-    /** Stores the records in their order, with one call for each series of submissions that replace nothing. */
-    private static List<TaskRecord> write(
-            TaskStore store,
-            List<Submission> submissions,
-            List<TaskRecord> records,
-            KeyOwnerCheck owners,
-            boolean hasPlaceholders) {
-        UnaryOperator<List<TaskRecord>> insert =
-                series -> hasPlaceholders ? store.replacePlaceholders(series, owners) : store.submit(series, owners);
-        boolean replacesAny = false;
-        for (Submission submission : submissions) {
-            replacesAny |= submission.options().replacesWaiting();
-        }
-        if (!replacesAny) {
+    /** Stores the tasks in their order, with one call for each series of tasks that replace nothing. */
+    private List<TaskRecord> write(TaskStore store, List<NewTask> tasks, boolean hasPlaceholders) {
+        List<TaskRecord> records = recordsOf(tasks);
+        KeyOwnerCheck owners = ownerCheck(tasks);
+        UnaryOperator<List<TaskRecord>> insert = series -> series.isEmpty()
+                ? series
+                : hasPlaceholders ? store.replacePlaceholders(series, owners) : store.submit(series, owners);
+        if (tasks.stream().noneMatch(NewTask::replacesWaiting)) {
             return insert.apply(records);
         }
         records.forEach(store::requireStorable);
         owners.checkAhead(records, store);
         List<TaskRecord> stored = new ArrayList<>();
-        for (int i = 0; i <= records.size(); i++) {
-            boolean replaces =
-                    i < records.size() && submissions.get(i).options().replacesWaiting();
-            if ((replaces || i == records.size()) && stored.size() < i) {
-                stored.addAll(insert.apply(records.subList(stored.size(), i)));
-            }
-            if (replaces) {
-                TaskRecord task = records.get(i);
-                stored.add(hasPlaceholders ? store.replacePlaceholderAndWaiting(task) : store.replaceWaiting(task));
+        List<TaskRecord> series = new ArrayList<>();
+        for (NewTask task : tasks) {
+            TaskRecord record = task.record();
+            if (task.replacesWaiting()) {
+                stored.addAll(insert.apply(series));
+                series = new ArrayList<>();
+                stored.add(hasPlaceholders ? store.replacePlaceholderAndWaiting(record) : store.replaceWaiting(record));
+            } else {
+                series.add(record);
             }
         }
+        stored.addAll(insert.apply(series));
         return stored;
     }
 
     /**
      * Returns the record that the store will hold after the commit. This is an earlier task with the same idempotency key, or else the
-     * given record. A submission can replace the earlier task only while that task waits.
+     * task's own record. A submission can replace the earlier task only while that task waits.
      */
-    private TaskRecord expectedRecord(TaskRecord record, boolean replaces) {
+    private TaskRecord expectedRecord(NewTask task) {
+        TaskRecord record = task.record();
         String idempotencyKey = record.idempotencyKey();
         return idempotencyKey == null
                 ? record
                 : access.store()
                         .findWithoutValues(record.task(), idempotencyKey)
-                        .filter(earlier -> !replaces || earlier.isWaiting())
+                        .filter(earlier -> !task.replacesWaiting() || earlier.isWaiting())
                         .orElseGet(() -> TransactionScope.registerUnlessDuplicate(record));
     }
 
@@ -306,12 +309,17 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
                 .toList());
     }
 
-    private List<TaskRecord> toRecords(List<Submission> submissions, List<String> ids, Instant now) {
-        List<TaskRecord> records = new ArrayList<>(ids.size());
-        for (int i = 0; i < ids.size(); i++) {
-            records.add(toRecord(submissions.get(i), ids.get(i), now, AttemptJournal.currentTaskSkipsDefault()));
+    private List<NewTask> newTasks(List<Request> requests, Instant now, boolean skipsDefaultHandler) {
+        List<NewTask> tasks = new ArrayList<>(requests.size());
+        for (Request request : requests) {
+            TaskRecord record = toRecord(request.submission(), request.id(), now, skipsDefaultHandler);
+            tasks.add(new NewTask(request.submission(), record, record));
         }
-        return records;
+        return tasks;
+    }
+
+    private static List<TaskRecord> recordsOf(List<NewTask> tasks) {
+        return tasks.stream().map(NewTask::record).toList();
     }
 
     private TaskRecord toRecord(Submission submission, String id, Instant now, boolean skipsDefaultHandler) {
