@@ -77,14 +77,13 @@ public final class TaskTimers implements TaskObserver {
             }
             return (outcome, tookNanos) -> {
                 meters.record(TaskMeter.ATTEMPTS, tookNanos, outcome.kind().name(), here ? "local" : "remote");
-                if (outcome instanceof Outcome.Refused refused) {
-                    meters.increment(TaskMeter.REFUSALS, refused.refusal().name());
-                } else if (outcome instanceof Outcome.NotSent) {
-                    meters.increment(TaskMeter.REFUSALS, "not_sent");
-                } else if (outcome instanceof Outcome.Unknown unknown) {
-                    retryReason = unknown.timedOut() ? "timed_out" : "unknown";
-                } else if (outcome instanceof Outcome.Failed) {
-                    retryReason = "failed";
+                switch (outcome) {
+                    case Outcome.Refused refused ->
+                        meters.increment(TaskMeter.REFUSALS, refused.refusal().name());
+                    case Outcome.NotSent _ -> meters.increment(TaskMeter.REFUSALS, "not_sent");
+                    case Outcome.Unknown unknown -> retryReason = unknown.timedOut() ? "timed_out" : "unknown";
+                    case Outcome.Failed _ -> retryReason = "failed";
+                    case Outcome.Succeeded _, Outcome.Snoozed _, Outcome.Cancelled _, Outcome.Undecoded _ -> {}
                 }
             };
         }

@@ -227,13 +227,12 @@ public final class ManualRuntime {
     private Optional<Throwable> runWithoutStore(TaskDefinition task, Instant time) {
         Outcome outcome =
                 new CoordinatedScheduler(List.of(), dependencies, InstantSource.fixed(time)).runOnce(task, time);
-        if (outcome instanceof Outcome.Succeeded || outcome instanceof Outcome.Snoozed) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                outcome instanceof Outcome.Failed failed
-                        ? failed.error()
-                        : new HaException("Task " + task + " has failed: " + outcome));
+        return switch (outcome) {
+            case Outcome.Succeeded _, Outcome.Snoozed _ -> Optional.empty();
+            case Outcome.Failed failed -> Optional.of(failed.error());
+            case Outcome.Unknown _, Outcome.Cancelled _, Outcome.Refused _, Outcome.NotSent _, Outcome.Undecoded _ ->
+                Optional.of(new HaException("Task " + task + " has failed: " + outcome));
+        };
     }
 
     private TaskDefinition definition(String name) {

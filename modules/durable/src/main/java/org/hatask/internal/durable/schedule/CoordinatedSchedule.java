@@ -198,39 +198,45 @@ record CoordinatedSchedule(
         OpenRun open = Objects.requireNonNull(run);
         RetryPolicy policy = retryPolicy(definition, outcome);
         int declared = definition.retry().maxAttempts();
-        if (outcome instanceof Outcome.Succeeded) {
-            return finish(definition, null, now);
-        } else if (outcome instanceof Outcome.Snoozed snoozed) {
-            Instant dueAt = now.plus(snoozed.delay());
-            return withRun(open.waiting(declared, open.failures(), open.nodeDeaths(), dueAt));
-        } else if (outcome instanceof Outcome.Refused) {
-            return withRun(new OpenRun(
-                    null,
-                    open.startedAt(),
-                    open.attempt() - 1,
-                    open.failures(),
-                    open.nodeDeaths(),
-                    now.plusSeconds(1),
-                    open.avoidance(),
-                    false));
-        } else if (outcome instanceof Outcome.Failed failed && failed.isLostCall()) {
-            return afterInterruption(definition, 1, "The node that executed a nested task call was lost.", now);
-        } else if (outcome instanceof Outcome.Failed failed && !failed.isInterruptedCall()) {
-            int allowed =
-                    policy.allowedFailures(failed, declared, definition.retry().onNodeLoss() == NodeLoss.RERUN);
-            return withRun(open.beforeFailure(others))
-                    .afterFailure(definition, policy, allowed, FailureText.of(failed.error()), now);
-        } else if (outcome instanceof Outcome.Unknown unknown && unknown.cause() != Outcome.Unknown.Cause.INTERRUPTED) {
-            boolean retryable = unknown.timedOut()
-                    && policy.coversUnknownOutcome(new HaTaskTimeoutException(unknown.reason(), task, "", "", null));
-            return withRun(open.beforeFailure(others))
-                    .afterFailure(definition, policy, retryable ? declared : 1, unknown.reason(), now);
-        }
-        return afterInterruption(
-                definition,
-                0,
-                "The run was interrupted, because its node stopped, or lost its role or its session.",
-                now);
+        return switch (outcome) {
+            case Outcome.Succeeded _ -> finish(definition, null, now);
+            case Outcome.Snoozed snoozed ->
+                withRun(open.waiting(declared, open.failures(), open.nodeDeaths(), now.plus(snoozed.delay())));
+            case Outcome.Refused _ ->
+                withRun(new OpenRun(
+                        null,
+                        open.startedAt(),
+                        open.attempt() - 1,
+                        open.failures(),
+                        open.nodeDeaths(),
+                        now.plusSeconds(1),
+                        open.avoidance(),
+                        false));
+            case Outcome.Failed failed
+            when failed.isLostCall() ->
+                afterInterruption(definition, 1, "The node that executed a nested task call was lost.", now);
+            case Outcome.Failed failed
+            when !failed.isInterruptedCall() -> {
+                int allowed = policy.allowedFailures(
+                        failed, declared, definition.retry().onNodeLoss() == NodeLoss.RERUN);
+                yield withRun(open.beforeFailure(others))
+                        .afterFailure(definition, policy, allowed, FailureText.of(failed.error()), now);
+            }
+            case Outcome.Unknown unknown
+            when unknown.cause() != Outcome.Unknown.Cause.INTERRUPTED -> {
+                boolean retryable = unknown.timedOut()
+                        && policy.coversUnknownOutcome(
+                                new HaTaskTimeoutException(unknown.reason(), task, "", "", null));
+                yield withRun(open.beforeFailure(others))
+                        .afterFailure(definition, policy, retryable ? declared : 1, unknown.reason(), now);
+            }
+            case Outcome.Failed _, Outcome.Unknown _, Outcome.Cancelled _, Outcome.NotSent _, Outcome.Undecoded _ ->
+                afterInterruption(
+                        definition,
+                        0,
+                        "The run was interrupted, because its node stopped, or lost its role or its session.",
+                        now);
+        };
     }
 
     /** Ends the run as failed, whatever its retry allows. */

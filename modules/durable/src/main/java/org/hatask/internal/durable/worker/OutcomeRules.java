@@ -118,73 +118,80 @@ final class OutcomeRules {
      * @param outcome null if the engine failed with {@code error}
      */
     UnaryOperator<TaskRecord> transition(ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
-        TaskDefinition task = claimed.task();
-        if (outcome == null) {
-            TaskFailure failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null);
-            return record -> Transitions.markFailed(record, clock.instant(), failure, null);
-        }
-        if (outcome instanceof Outcome.Succeeded succeeded) {
-            return successTransition(task, succeeded);
-        }
-        if (claimed.hasCommittedBeforeResult()) {
-            UnaryOperator<TaskRecord> failure = failureAfterCommit(task, outcome);
-            return record -> outcome instanceof Outcome.Cancelled && record.cancelRequested()
-                    ? Transitions.markCancelled(record, clock.instant())
-                    : failure.apply(record);
-        }
-        if (outcome instanceof Outcome.Snoozed snoozed) {
-            return record -> Transitions.snooze(record, clock.instant(), snoozed.delay(), snoozed.reason());
-        }
-        if (outcome instanceof Outcome.Failed failed && claimed.isOrdinary(failed)) {
+        return switch (outcome) {
+            case null -> {
+                TaskFailure failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null);
+                yield record -> Transitions.markFailed(record, clock.instant(), failure, null);
+            }
+            case Outcome.Succeeded succeeded -> successTransition(claimed.task(), succeeded);
+            case Outcome.Cancelled cancelled -> cancelTransition(claimed, cancelled);
+            case Outcome _ when claimed.hasCommittedBeforeResult() -> failureAfterCommit(claimed.task(), outcome);
+            case Outcome.Snoozed(var delay, var reason) ->
+                record -> Transitions.snooze(record, clock.instant(), delay, reason);
+            case Outcome.Failed failed -> exceptionTransition(claimed, failed);
+            case Outcome.Refused refused
+            when refused.refusal() == Refusal.BAD_ARGUMENTS -> setAside(refused.message(), false);
+            case Outcome.Refused refused -> {
+                Duration delay = Collections.max(List.of(refused.retryAfter(), MIN_DELAY_AFTER_REFUSAL));
+                yield record -> Transitions.release(record, clock.instant().plus(delay));
+            }
+            case Outcome.Unknown unknown ->
+                switch (unknown.cause()) {
+                    case TIMED_OUT -> timeoutTransition(claimed, unknown);
+                    case INTERRUPTED ->
+                        record -> Transitions.markInterrupted(record, clock.instant(), toSentence(unknown.reason()));
+                    case LOST ->
+                        record -> Transitions.markOutcomeUnknown(record, clock.instant(), toSentence(unknown.reason()));
+                };
+            case Outcome.NotSent _, Outcome.Undecoded _ ->
+                throw new IllegalStateException("Only a call to another node has the outcome " + outcome);
+        };
+    }
+
+    /** The request for the cancellation is missing only if the store has lost it. */
+    private UnaryOperator<TaskRecord> cancelTransition(ClaimedTask claimed, Outcome.Cancelled cancelled) {
+        UnaryOperator<TaskRecord> withoutRequest = claimed.hasCommittedBeforeResult()
+                ? failureAfterCommit(claimed.task(), cancelled)
+                : record ->
+                        Transitions.markInterrupted(record, clock.instant(), "The task store has lost a cancellation.");
+        return record -> record.cancelRequested()
+                ? Transitions.markCancelled(record, clock.instant())
+                : withoutRequest.apply(record);
+    }
+
+    /** Returns the transition for an exception of the method, which is not a failure if its cause lies outside the task. */
+    private UnaryOperator<TaskRecord> exceptionTransition(ClaimedTask claimed, Outcome.Failed failed) {
+        if (claimed.isOrdinary(failed)) {
             return failureTransition(claimed, failed);
         }
-        if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
+        if (failed.isInterruptedCall()) {
             return record ->
                     Transitions.markInterrupted(record, clock.instant(), "A nested task call was interrupted.");
         }
-        if (outcome instanceof Outcome.Failed failed
-                && failed.isLostCall()
-                && claimed.record().rerunsOnNodeLoss()) {
+        if (failed.isLostCall() && claimed.record().rerunsOnNodeLoss()) {
             // This counts towards the parking limit, because the call may have killed the node.
             return lostTransition(claimed, "The node that executed a nested task call was lost.");
         }
-        String unreadable = findUnreadableValue(claimed.record(), outcome);
+        String unreadable = findUnreadableValue(claimed.record(), failed);
         if (unreadable != null) {
-            // Staged children belong to the number of an attempt, so that number must not be used again.
-            boolean mayHaveChildren =
-                    outcome instanceof Outcome.Failed && task.stored().then() != null;
-            return record -> Transitions.setAside(
-                    mayHaveChildren
-                            ? Transitions.markInterrupted(record, clock.instant(), unreadable)
-                            : Transitions.release(record, clock.instant()),
-                    incarnation,
-                    unreadable);
+            return setAside(unreadable, claimed.task().stored().then() != null);
         }
-        if (outcome instanceof Outcome.Failed failed) {
-            UnaryOperator<TaskRecord> failure = failureTransition(claimed, failed);
-            return record -> isFirstFenceRefusal(record, failed)
-                    ? Transitions.delayRerunUntil(
-                            Transitions.markFenced(record, clock.instant()),
-                            clock.instant().plus(DEMOTION_DELAY))
-                    : failure.apply(record);
-        }
+        UnaryOperator<TaskRecord> failure = failureTransition(claimed, failed);
+        return record -> isFirstFenceRefusal(record, failed)
+                ? Transitions.delayRerunUntil(
+                        Transitions.markFenced(record, clock.instant()),
+                        clock.instant().plus(DEMOTION_DELAY))
+                : failure.apply(record);
+    }
 
-        if (outcome instanceof Outcome.Refused refused) {
-            Duration delay = Collections.max(List.of(refused.retryAfter(), MIN_DELAY_AFTER_REFUSAL));
-            return record -> Transitions.release(record, clock.instant().plus(delay));
-        }
-        if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
-            return timeoutTransition(claimed, unknown);
-        }
-        if (outcome instanceof Outcome.Unknown unknown) {
-            return record -> unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
-                    ? Transitions.markInterrupted(record, clock.instant(), toSentence(unknown.reason()))
-                    : Transitions.markOutcomeUnknown(record, clock.instant(), toSentence(unknown.reason()));
-        }
-        // The remaining outcome is Cancelled. The request is missing only if the store has lost it.
-        return record -> record.cancelRequested()
-                ? Transitions.markCancelled(record, clock.instant())
-                : Transitions.markInterrupted(record, clock.instant(), "The task store has lost a cancellation.");
+    /** Lets the task wait for another node. Staged children belong to the number of an attempt, so that number must not be used again. */
+    private UnaryOperator<TaskRecord> setAside(String unreadable, boolean mayHaveChildren) {
+        return record -> Transitions.setAside(
+                mayHaveChildren
+                        ? Transitions.markInterrupted(record, clock.instant(), unreadable)
+                        : Transitions.release(record, clock.instant()),
+                incarnation,
+                unreadable);
     }
 
     /**
@@ -213,12 +220,9 @@ final class OutcomeRules {
     }
 
     /** Describes the stored value because of which the task must wait for another node; null if there is none. */
-    private static @Nullable String findUnreadableValue(TaskRecord record, Outcome outcome) {
-        if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.BAD_ARGUMENTS) {
-            return refused.message();
-        }
+    private static @Nullable String findUnreadableValue(TaskRecord record, Outcome.Failed failed) {
         // A then task reads its values in the middle of its work, which NodeLoss.FAIL forbids to repeat.
-        if (outcome instanceof Outcome.Failed failed && (record.rerunsOnNodeLoss() || !record.isThenTask())) {
+        if (record.rerunsOnNodeLoss() || !record.isThenTask()) {
             return failed.causes()
                     .filter(UnreadableTaskException.class::isInstance)
                     .findFirst()

@@ -263,13 +263,17 @@ final class FenceMonitor {
         if (!needsInspection(fence)) {
             return;
         }
-        if (state instanceof LockState.Free || (state instanceof Held held && fence.hasNewCommit(held.passes()))) {
+        Held obstacle = switch (state) {
+            case LockState.Free _ -> null;
+            case Held held -> fence.hasNewCommit(held.passes()) ? null : held;
+            case LockState.Terminated _ -> Held.temporarily("the database is still rolling that transaction back");
+        };
+        if (obstacle == null) {
             resetStall(fence);
             removeIfUnused(fence);
         } else if (++fence.heldInspections > 1 && fence.stalledTicks >= BLOCKED_AFTER_TICKS) {
             // One result is not enough: after a pause of the database, the lock may belong to a waiter of this node.
-            Held rollingBack = Held.temporarily("the database is still rolling that transaction back");
-            block(fence, state instanceof Held held ? held : rollingBack);
+            block(fence, obstacle);
         }
     }
 
