@@ -136,6 +136,11 @@ class DurableTasksTest {
             return CompletableFuture.completedFuture("through");
         }
 
+        @HaTask(delivery = Delivery.DURABLE)
+        public void awaitTask(String id) {
+            tasks(cluster.self().id()).result(id, String.class).join();
+        }
+
         @HaTask(delivery = Delivery.DURABLE, timeout = "2s")
         public CompletableFuture<String> tooLong(String trade) throws InterruptedException {
             gate(trade).await();
@@ -271,6 +276,20 @@ class DurableTasksTest {
         assertThatThrownBy(() -> result.get(20, TimeUnit.SECONDS)).isInstanceOf(CancellationException.class);
         assertThat(tasks("n1").find(task.id()).orElseThrow().state()).isEqualTo(TaskState.CANCELLED);
         assertThat(tasks("n1").cancel(task.id())).isFalse();
+    }
+
+    @Test
+    void theErrorOfATaskThatJoinsACancelledTaskNamesThatTask() {
+        String cancelled = tasks("n1").prepare("desk.hang", "joined").submit().id();
+        String waiting = tasks("n1").prepare("desk.awaitTask", cancelled).submit().id();
+
+        tasks("n1").cancel(cancelled);
+
+        await().until(() -> tasks("n1").find(waiting).orElseThrow().state() == TaskState.FAILED);
+        assertThat(tasks("n1").find(waiting).orElseThrow().error())
+                .startsWith("java.util.concurrent.CancellationException: Task ")
+                .contains(cancelled)
+                .endsWith(" was cancelled");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.model;
 
+import java.util.concurrent.CancellationException;
 import java.util.List;
 import java.util.Objects;
 import org.hatask.internal.attempt.Outcome;
@@ -16,6 +17,10 @@ public final class FailureText {
     /** Returns {@code class: root cause; message}, or the exception's own text if it has no cause. */
     public static String of(Throwable error) {
         List<Throwable> chain = Outcome.Failed.of(error).causes().toList();
+        // The methods join() and get() of a cancelled future wrap its exception in one that has only their name as its message.
+        if (chain.size() > 1 && chain.stream().allMatch(CancellationException.class::isInstance)) {
+            return chain.getLast().toString();
+        }
         if (chain.size() == 1) {
             return error.toString();
         }
@@ -45,11 +50,13 @@ public final class FailureText {
 
     /** Describes the failure of a future that was still pending when the transaction of its task committed. */
     public static String afterCommit(Outcome outcome) {
-        String cause = outcome instanceof Outcome.Failed failed
-                ? of(failed.error())
-                : outcome instanceof Outcome.Unknown unknown
-                        ? "The future did not complete: " + unknown.reason()
-                        : "The future was snoozed or cancelled";
+        String cause = switch (outcome) {
+            case Outcome.Failed failed -> of(failed.error());
+            case Outcome.Unknown unknown -> "The future did not complete: " + unknown.reason();
+            case Outcome.Snoozed _, Outcome.Cancelled _ -> "The future was snoozed or cancelled";
+            case Outcome.Succeeded _, Outcome.Refused _, Outcome.NotSent _, Outcome.Undecoded _ ->
+                "The attempt has ended as " + outcome.kind();
+        };
         String note = " (Not retried: the task's transaction reached its commit before the returned future was"
                 + " complete, so a retry, also by hand, would repeat its changes. To retry the asynchronous work,"
                 + " move it to a task without a writable @Transactional.)";

@@ -62,8 +62,9 @@ final class RollbackRule {
             afterException(call, Objects.requireNonNullElse(e.getCause(), e));
             return null;
         } catch (CancellationException e) {
-            afterException(call, e);
-            throw e;
+            CancellationException reason = e.getCause() instanceof CancellationException own ? own : e;
+            afterException(call, reason);
+            throw reason;
         }
     }
 

@@ -240,6 +240,13 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
     }
 
     @Test
+    void aCancelledFutureFailsItsTaskWithItsOwnException() {
+        String id = submit("future", () -> returned = CompletableFuture.failedFuture(new CancellationException("No stock")));
+
+        assertThat(tasks.result(id, String.class).handle((_, error) -> error).join()).hasMessage("No stock");
+    }
+
+    @Test
     void aCancellationNeedsTheCommitOfAJoinedTransaction() {
         String id = tasks.prepare("plain", "later")
                 .startAfter(Duration.ofHours(1))
