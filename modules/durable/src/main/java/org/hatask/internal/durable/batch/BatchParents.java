@@ -34,7 +34,7 @@ public final class BatchParents implements Children.Factory {
     private final Consumer<String> wake;
     private final Set<BatchStaging> active = ConcurrentHashMap.newKeySet();
 
-    /** The staging of the call of {@link org.hatask.HaTasks#batch} on the current thread. */
+    /** The staging of the call of {@link org.hatask.HaTasks#batch} on the current thread. A forked thread must not inherit it. */
     private final ThreadLocal<@Nullable BatchStaging> block = new ThreadLocal<>();
 
     /** The attempts in which such calls are running. */

@@ -1,10 +1,11 @@
 package org.hatask.internal.durable.worker;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.TaskStep;
 import org.hatask.TaskStoreException;
@@ -44,8 +45,8 @@ final class AttemptSteps {
     /** Counts the steps that are running or wait for the end of their transaction. Guarded by this object's monitor. */
     private int openSteps;
 
-    /** The name of the thread's innermost running step, and the names of the steps that have returned inside that step. */
-    private final ThreadLocal<@Nullable List<String>> running = new ThreadLocal<>();
+    /** The name of the innermost running step, and the names of the steps that have returned inside that step or its forked threads. */
+    private final ScopedValue<Collection<String>> running = ScopedValue.newInstance();
 
     AttemptSteps(ClaimedTask claimed, AttemptJournal journal, ClaimChecks claims, TaskCodec codec) {
         this.claimed = claimed;
@@ -63,7 +64,7 @@ final class AttemptSteps {
 
     /** Implements {@link Journal#isAfterStep}. */
     boolean isAfterStep() {
-        return returns.get() > 0 && running.get() == null;
+        return returns.get() > 0 && !running.isBound();
     }
 
     /** Implements {@link Journal#step}. */
@@ -75,19 +76,19 @@ final class AttemptSteps {
                     + " name. Give each step its own name; in a loop, add the id of the item.");
         }
         // A step that is repeated after an exception or a rollback calls its inner steps again.
-        List<String> names = new ArrayList<>(List.of(name));
+        Collection<String> names = new ConcurrentLinkedQueue<>(List.of(name));
         Runnable allowRepeat = () -> names.forEach(usedNames::remove);
-        List<String> outer = running.get();
-        running.set(names);
         try {
             claimed.markRecordsState();
             transactions.onStep();
             String stored = transactions.latestCheckpoint().resultOf(name);
-            Object result = stored == null ? execute(name, type, step, betweenSteps) : read(name, type, stored);
+            Object result = stored == null
+                    ? ScopedValue.where(running, names).call(() -> execute(name, type, step, betweenSteps))
+                    : read(name, type, stored);
             usedNames.put(name, returns.incrementAndGet());
             transactions.onRollback(allowRepeat);
-            if (outer != null) {
-                outer.addAll(names);
+            if (running.isBound()) {
+                running.get().addAll(names);
             }
             return result;
         } catch (Throwable e) {
@@ -96,8 +97,6 @@ final class AttemptSteps {
             claimed.markFailedStep(name, failure);
             transactions.onStepFailure(failure);
             throw e;
-        } finally {
-            running.set(outer);
         }
     }
 
