@@ -28,7 +28,7 @@ public final class AlertSender implements EngineLifecycle {
     private final AlertQueue queue;
     private final ThreadPoolExecutor thread = new GuardedScheduler(1, EngineThreads.numbered("ha-alerts-"));
 
-    /** Null after the stop, because JDK 17 ends the threads of a client only when the client is collected. */
+    /** Null unless this sender is running. */
     private volatile @Nullable HttpClient http;
 
     /** Owned by the caller of {@link #onStatus}. */
@@ -99,8 +99,12 @@ public final class AlertSender implements EngineLifecycle {
 
     @Override
     public void stop() {
+        HttpClient client = http;
         http = null;
         thread.shutdownNow();
+        if (client != null) {
+            client.shutdownNow();
+        }
     }
 
     @Override

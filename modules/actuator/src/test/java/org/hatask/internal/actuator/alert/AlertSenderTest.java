@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.http.HttpClient;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -15,6 +16,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -132,6 +134,23 @@ class AlertSenderTest {
 
         assertThat(posts).map(Post::second).containsExactly(30, 30 + pause);
         assertThat(posts.get(1).body()).contains("no mailbox");
+    }
+
+    @Test
+    void theStopEndsAPostThatTheChatNeverAnswers() throws Exception {
+        CountDownLatch posted = new CountDownLatch(1);
+        chat.removeContext("/");
+        chat.createContext("/", _ -> posted.countDown());
+        Finding mail = failed("mail", "no mailbox");
+        during(30, mail);
+        sender.onStatus(new Status(Set.of(), List.of(mail), NodePhase.RUNNING, Diagnosis.NONE));
+        posted.await();
+        HttpClient client = (HttpClient) ReflectionTestUtils.getField(sender, "http");
+
+        sender.stop();
+
+        assertThat(client.awaitTermination(Duration.ofSeconds(30))).isTrue();
+        ((Future<?>) ReflectionTestUtils.getField(sender, "lastCheck")).get();
     }
 
     @Test
