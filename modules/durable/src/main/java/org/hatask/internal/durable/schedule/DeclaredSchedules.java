@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.hatask.internal.cluster.Node;
@@ -18,6 +17,7 @@ import org.hatask.internal.definition.ScheduleSettings;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.worker.IndependentActions;
+import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,10 +82,7 @@ final class DeclaredSchedules {
 
     void awaitReconciled(Duration atMost) {
         if (!hasReconciled()) {
-            reconciled
-                    .copy()
-                    .completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
+            Timeouts.completeAfter(reconciled.copy(), false, atMost.toNanos()).join();
         }
     }
 
