@@ -2,8 +2,8 @@ package org.hatask.internal.durable.transaction;
 
 import java.lang.reflect.Method;
 import org.hatask.HaTaskRejectedException;
+import org.hatask.internal.config.OptionalMethods;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -14,15 +14,10 @@ public final class BaomidouTransaction {
 
     private static final String CONTEXT = "com.baomidou.dynamic.datasource.tx.TransactionContext";
 
-    private static final @Nullable Method GET_ID = findGetter(BaomidouTransaction.class.getClassLoader());
+    private static final @Nullable Method GET_ID =
+            OptionalMethods.find(BaomidouTransaction.class.getClassLoader(), CONTEXT, "getXID");
 
     private BaomidouTransaction() {}
-
-    private static @Nullable Method findGetter(@Nullable ClassLoader loader) {
-        return ClassUtils.isPresent(CONTEXT, loader)
-                ? ClassUtils.getMethodIfAvailable(ClassUtils.resolveClassName(CONTEXT, loader), "getXID")
-                : null;
-    }
 
     /** Refuses the submission of a task if the calling thread is in such a transaction, and in no transaction of Spring. */
     public static void refuseSubmission(String task) {
