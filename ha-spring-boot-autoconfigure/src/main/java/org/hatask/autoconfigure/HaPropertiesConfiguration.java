@@ -11,10 +11,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.ConfigurableEnvironment;
 
-/**
- * Binds the properties. The public classes import this class, because the Javadoc tool of JDK 17 crashes if one of
- * their annotations names an internal record.
- */
+/** Binds the properties for each auto-configuration that needs them, and hides their secrets. */
 @Configuration(proxyBeanMethods = false)
 @EnableConfigurationProperties(HaProperties.class)
 class HaPropertiesConfiguration {

@@ -133,8 +133,8 @@ public record HaProperties(
 
     /** Translates the properties for the engine, which does not depend on these records. */
     public EngineSettings engineSettings(ApplicationContext context) {
-        boolean virtualThreads = Runtime.version().feature() >= 21
-                && context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false);
+        boolean virtualThreads =
+                context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false);
         return new EngineSettings(
                 standalone,
                 topology,

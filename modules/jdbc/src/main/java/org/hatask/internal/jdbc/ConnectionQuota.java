@@ -70,7 +70,7 @@ public final class ConnectionQuota implements AutoCloseable {
             users += difference;
         }
         if (unused != null) {
-            unused.close(); // Waits for the database, so no monitor may be held.
+            unused.close(); // Waits for the database, which must not delay the next user.
         }
     }
 

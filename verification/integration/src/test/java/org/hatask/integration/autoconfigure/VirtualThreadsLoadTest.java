@@ -22,17 +22,14 @@ import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 import org.springframework.core.task.VirtualThreadTaskExecutor;
 
-/** On JDK 21, clients that wait for a connection inside a monitor keep the holders of all connections from running. */
+/** Runs more clients on virtual threads than the default connection pool has connections. */
 @HaClusterTest(
         nodes = 0,
         classes = {PostgreSqlLimitedTasksTest.Application.class, VirtualThreadsLoadTest.Jobs.class},
         properties = {"spring.threads.virtual.enabled=true", "management.endpoints.web.exposure.include=ha"})
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
-@EnabledForJreRange(min = JRE.JAVA_21)
 @Timeout(180)
 @Proof
 class VirtualThreadsLoadTest {
@@ -57,7 +54,7 @@ class VirtualThreadsLoadTest {
         for (int i = 0; i < 32; i++) {
             clients.add(repeat(100, submit));
         }
-        for (int carrier = 0; carrier < Runtime.getRuntime().availableProcessors(); carrier++) {
+        for (int i = 0; i < 2; i++) {
             clients.add(repeat(20, () -> tasks.batch("then", submit)));
             clients.add(repeat(20, () -> TaskOperator.at(node).read("durable")));
             clients.add(repeat(20, () -> TaskOperator.at(node).resume("work")));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.stereotype.Component;
 
-/** Checks that attempts run on virtual threads if the application enables them and the JDK supports them. */
+/** Checks that attempts run on virtual threads if the application enables them. */
 @HaClusterTest(
         nodes = 2,
         classes = {EngineAlone.Application.class, VirtualThreadsTest.Desk.class},
@@ -29,7 +29,7 @@ class VirtualThreadsTest {
 
         @HaTask
         public String direct() {
-            return "virtual " + Thread.currentThread().toString().startsWith("VirtualThread") + ", user " + USER.get();
+            return "virtual " + Thread.currentThread().isVirtual() + ", user " + USER.get();
         }
 
         @HaTask
@@ -45,7 +45,7 @@ class VirtualThreadsTest {
 
     @Test
     void localRemoteAndDurableAttemptsUseVirtualThreadsThatInheritNothing(HaTestCluster cluster) {
-        String expected = "virtual " + (Runtime.version().feature() >= 21) + ", user null";
+        String expected = "virtual true, user null";
         Desk desk = cluster.node("n1").bean(Desk.class);
         USER.set("ann");
         try {

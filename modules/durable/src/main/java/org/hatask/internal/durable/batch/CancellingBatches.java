@@ -54,7 +54,7 @@ final class CancellingBatches {
             current = new Cache(now, new ConcurrentHashMap<>());
             cache = current;
         }
-        // The map holds a monitor while it computes a value, so the store is read afterwards.
+        // A computation blocks other keys of the map, so the store is read afterwards.
         return current.batches()
                 .computeIfAbsent(id, any -> SingletonSupplier.of(() -> read(id)))
                 .obtain();

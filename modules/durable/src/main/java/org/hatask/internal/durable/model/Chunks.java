@@ -3,7 +3,7 @@ package org.hatask.internal.durable.model;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Splits a list, so that each request to the store stays small. */
+/** Splits a list, so that each request to the store stays small. {@code Gatherers.windowFixed} would copy the items. */
 public final class Chunks {
 
     private Chunks() {}

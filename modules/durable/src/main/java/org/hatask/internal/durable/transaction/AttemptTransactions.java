@@ -148,7 +148,7 @@ public final class AttemptTransactions implements TransactionHook {
             return null;
         }
         claim.markRecordsState();
-        // The statement runs first, because the map holds a monitor while it computes a value.
+        // The statement runs first, because a computation blocks other keys of the map.
         if (!commits.containsKey(transaction.identity())) {
             Optional.ofNullable(TransactionTimeout.current()).ifPresent(transaction::limitStatements);
         }
