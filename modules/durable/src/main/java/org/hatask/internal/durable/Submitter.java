@@ -253,7 +253,11 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
         UnaryOperator<List<TaskRecord>> insert = series -> series.isEmpty()
                 ? series
                 : hasPlaceholders ? store.replacePlaceholders(series, owners) : store.submit(series, owners);
-        if (tasks.stream().noneMatch(NewTask::replacesWaiting)) {
+        boolean replacesAny = false;
+        for (NewTask task : tasks) {
+            replacesAny |= task.replacesWaiting();
+        }
+        if (!replacesAny) {
             return insert.apply(records);
         }
         records.forEach(store::requireStorable);
@@ -319,7 +323,9 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
     }
 
     private static List<TaskRecord> recordsOf(List<NewTask> tasks) {
-        return tasks.stream().map(NewTask::record).toList();
+        List<TaskRecord> records = new ArrayList<>(tasks.size());
+        tasks.forEach(task -> records.add(task.record()));
+        return records;
     }
 
     private TaskRecord toRecord(Submission submission, String id, Instant now, boolean skipsDefaultHandler) {

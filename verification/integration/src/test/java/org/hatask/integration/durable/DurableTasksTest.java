@@ -281,7 +281,8 @@ class DurableTasksTest {
     @Test
     void theErrorOfATaskThatJoinsACancelledTaskNamesThatTask() {
         String cancelled = tasks("n1").prepare("desk.hang", "joined").submit().id();
-        String waiting = tasks("n1").prepare("desk.awaitTask", cancelled).submit().id();
+        String waiting =
+                tasks("n1").prepare("desk.awaitTask", cancelled).submit().id();
 
         tasks("n1").cancel(cancelled);
 

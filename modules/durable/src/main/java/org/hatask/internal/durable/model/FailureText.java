@@ -1,8 +1,8 @@
 package org.hatask.internal.durable.model;
 
-import java.util.concurrent.CancellationException;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.text.OneLine;
 
@@ -17,7 +17,8 @@ public final class FailureText {
     /** Returns {@code class: root cause; message}, or the exception's own text if it has no cause. */
     public static String of(Throwable error) {
         List<Throwable> chain = Outcome.Failed.of(error).causes().toList();
-        // The methods join() and get() of a cancelled future wrap its exception in one that has only their name as its message.
+        // The methods join() and get() of a cancelled future wrap its exception in one that has only their name as its
+        // message.
         if (chain.size() > 1 && chain.stream().allMatch(CancellationException.class::isInstance)) {
             return chain.getLast().toString();
         }

@@ -256,9 +256,17 @@ final class OutcomeRules {
 
     /** Fails the task for good, because each further attempt would repeat the changes that this attempt has committed. */
     private UnaryOperator<TaskRecord> failureAfterCommit(TaskDefinition task, Outcome outcome) {
-        TaskFailure.Kind kind = outcome instanceof Outcome.Unknown unknown
-                ? unknown.timedOut() ? TaskFailure.Kind.TIMED_OUT : TaskFailure.Kind.OUTCOME_UNKNOWN
-                : TaskFailure.Kind.THREW;
+        TaskFailure.Kind kind = switch (outcome) {
+            case Outcome.Unknown unknown ->
+                unknown.timedOut() ? TaskFailure.Kind.TIMED_OUT : TaskFailure.Kind.OUTCOME_UNKNOWN;
+            case Outcome.Failed _,
+                    Outcome.Snoozed _,
+                    Outcome.Cancelled _,
+                    Outcome.Succeeded _,
+                    Outcome.Refused _,
+                    Outcome.NotSent _,
+                    Outcome.Undecoded _ -> TaskFailure.Kind.THREW;
+        };
         String error = outcome instanceof Outcome.Failed failed ? text(codec.writeErrorForStore(task, failed)) : null;
         TaskFailure failure = new TaskFailure(kind, FailureText.afterCommit(outcome), error);
         return record -> Transitions.markFailed(record, clock.instant(), failure, null);

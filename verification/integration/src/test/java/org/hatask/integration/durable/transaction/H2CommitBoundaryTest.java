@@ -241,9 +241,11 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
 
     @Test
     void aCancelledFutureFailsItsTaskWithItsOwnException() {
-        String id = submit("future", () -> returned = CompletableFuture.failedFuture(new CancellationException("No stock")));
+        String id = submit(
+                "future", () -> returned = CompletableFuture.failedFuture(new CancellationException("No stock")));
 
-        assertThat(tasks.result(id, String.class).handle((_, error) -> error).join()).hasMessage("No stock");
+        assertThat(tasks.result(id, String.class).handle((_, error) -> error).join())
+                .hasMessage("No stock");
     }
 
     @Test
