@@ -20,6 +20,7 @@
   </modules>
 
   <properties>
+    <!-- These two are the last versions for Spring Boot 3.5. -->
     <spring-modulith.version>1.4.13</spring-modulith.version>
     <shedlock.version>6.10.0</shedlock.version>
     <qpid.version>10.1.1</qpid.version>

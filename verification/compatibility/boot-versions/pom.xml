@@ -99,6 +99,7 @@
             <phase>process-test-resources</phase>
             <configuration>
               <artifactItems>
+                <!-- A version that HA Task must refuse. -->
                 <artifactItem>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot</artifactId>

@@ -18,6 +18,7 @@
     <tomcat.version>11.0.30</tomcat.version>
     <netty.version>4.2.22.Final</netty.version>
     <spring-modulith.version>2.1.1</spring-modulith.version>
+    <!-- The last version of ShedLock's in-memory provider. -->
     <shedlock.version>7.6.0</shedlock.version>
   </properties>
 
@@ -56,6 +57,7 @@
     <dependency>
       <groupId>io.awspring.cloud</groupId>
       <artifactId>spring-cloud-aws-sqs</artifactId>
+      <!-- The jar of 4.1.1 does not resolve. -->
       <version>4.1.0</version>
       <scope>test</scope>
       <exclusions>
@@ -81,7 +83,7 @@
     <dependency>
       <groupId>org.apache.rocketmq</groupId>
       <artifactId>rocketmq-common</artifactId>
-      <version>5.3.2</version>
+      <version>5.5.1</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

@@ -20,6 +20,7 @@
     <java.version>25</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
+    <!-- The latest patches of the minor versions that Spring Boot manages; see docs/dependencies.md. -->
     <tomcat.version>10.1.63</tomcat.version>
     <netty.version>4.1.142.Final</netty.version>
     <jackson-bom.version>2.21.10</jackson-bom.version>

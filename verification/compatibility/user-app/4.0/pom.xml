@@ -18,6 +18,7 @@
   <properties>
     <java.version>25</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}"</argLine>
+    <!-- The latest patches of the minor versions that Spring Boot manages; see docs/dependencies.md. -->
     <netty.version>4.2.22.Final</netty.version>
     <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>

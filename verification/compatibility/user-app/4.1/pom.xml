@@ -18,6 +18,7 @@
   <properties>
     <java.version>25</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}"</argLine>
+    <!-- The latest patches of the minor versions that Spring Boot manages; see docs/dependencies.md. -->
     <netty.version>4.2.22.Final</netty.version>
     <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -35,6 +36,7 @@
       <dependency>
         <groupId>org.springframework.cloud</groupId>
         <artifactId>spring-cloud-dependencies</artifactId>
+        <!-- The release train for Spring Boot 4.1. The load balancer of 2025.1.6 does not resolve. -->
         <version>2025.1.5</version>
         <type>pom</type>
         <scope>import</scope>

@@ -19,7 +19,9 @@
     <java.version>25</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
+    <!-- The last version of ShedLock's in-memory provider. -->
     <shedlock.version>7.6.0</shedlock.version>
+    <!-- The latest patches of the minor versions that Spring Boot manages; see docs/dependencies.md. -->
     <netty.version>4.2.22.Final</netty.version>
     <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -19,6 +19,7 @@
     <java.version>25</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
+    <!-- The latest patches of the minor versions that Spring Boot manages; see docs/dependencies.md. -->
     <jackson-bom.version>2.21.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <skipTests>false</skipTests>

@@ -17,6 +17,8 @@
 
   <properties>
     <java.version>25</java.version>
+    <!-- The oldest Kotlin that compiles for Java 25. The application on Spring Boot 4.2 has the version of that Spring Boot. -->
+    <kotlin.version>2.3.0</kotlin.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -83,17 +85,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- The compiler of Kotlin 1.9, which Spring Boot 3.5 manages, does not start on JDK 25. -->
-      <id>jdk25</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <kotlin.version>2.2.21</kotlin.version>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -6,10 +6,11 @@ import java.util.stream.Stream;
 
 /**
  * A popular library, with the dependencies and properties of an application that uses it. The properties switch off the library's
- * remote parts, or point them to the loopback interface.
+ * remote parts, or point them to the loopback interface. On an older Spring Boot, a library keeps a version that is made for it.
  */
 enum Neighbour {
     NACOS_DISCOVERY_ON_BOOT_3(on("3.5.16").cloud("2025.0.3").web().actuator().nacos("discovery", "2025.0.0.0")),
+    // Some starters of Spring Boot 4.0.11 and the load balancer of Spring Cloud 2025.1.6 do not resolve.
     NACOS_DISCOVERY(on("4.0.10").cloud("2025.1.5").web().actuator().nacos("discovery", "2025.1.0.0")),
     NACOS_CONFIG(on("4.0.10").cloud("2025.1.5").web().actuator().nacos("config", "2025.1.0.0")),
     AWS_PARAMETER_STORE(on("3.5.16")
@@ -21,7 +22,7 @@ enum Neighbour {
             .add("org.springframework.cloud:spring-cloud-commons")
             .set("spring.cloud.aws.parameterstore.reload.strategy=refresh")),
     /** Has no BOM of Spring Cloud, so it gets the starter's version on an older Spring Boot. The same holds for {@link #FUNCTION}. */
-    AWS_S3(on("4.0.10").web().actuator().aws("s3", "4.0.2")),
+    AWS_S3(on("4.0.10").web().actuator().aws("s3", "4.1.1")),
     EUREKA(springCloud("starter-netflix-eureka-client").web().eureka()),
     /** The load balancer's starter is as deep in the tree as ours, so the exclusions of our starter apply to it. */
     EUREKA_THROUGH_A_LIBRARY(on("4.2.1")
@@ -37,7 +38,7 @@ enum Neighbour {
             springCloud("starter-gateway-server-webflux").boot("webclient").route("webflux")),
     GATEWAY_MVC(springCloud("starter-gateway-server-webmvc").web().route("webmvc")),
     STREAM(springCloud("stream").web()),
-    FUNCTION(on("4.0.10").web().actuator().add("org.springframework.cloud:spring-cloud-function-context:5.0.6")),
+    FUNCTION(on("4.0.10").web().actuator().add("org.springframework.cloud:spring-cloud-function-context:5.0.7")),
     CIRCUIT_BREAKER(springCloud("starter-circuitbreaker-resilience4j").web()),
     VAULT(springCloud("starter-vault-config")
             .web()
@@ -46,12 +47,13 @@ enum Neighbour {
     // These libraries decide by the class path. Their applications get Actuator only from the starter.
     DUBBO(on("3.5.16")
             .web()
-            .add("org.apache.dubbo:dubbo-spring-boot-starter:3.3.6")
+            .add("org.apache.dubbo:dubbo-spring-boot-starter:3.3.7")
             .set("dubbo.application.qos-enable=false", "dubbo.registry.address=N/A")),
     SENTINEL(on("3.5.16")
             .cloud("2025.0.3")
             .web()
             .add("com.alibaba.cloud:spring-cloud-starter-alibaba-sentinel:2025.0.0.0")),
+    /** Version 4.9.0 does not resolve, for lack of its modules for caches and transactions. */
     REDISSON(on("4.2.1")
             .web()
             .add("org.redisson:redisson-spring-boot-starter:4.8.0")
@@ -66,9 +68,9 @@ enum Neighbour {
             on("3.5.16").web().boot("data-elasticsearch").set("spring.elasticsearch.uris=http://127.0.0.1:1")),
     SPRING_AI(on("4.2.1")
             .web()
-            .add("org.springframework.ai:spring-ai-starter-model-ollama:2.0.2")
+            .add("org.springframework.ai:spring-ai-starter-model-ollama:2.0.3")
             .set("spring.ai.ollama.base-url=http://127.0.0.1:1")),
-    SPRINGDOC(on("4.2.1").web().add("org.springdoc:springdoc-openapi-starter-webmvc-ui:3.2.0")),
+    SPRINGDOC(on("4.2.1").web().add("org.springdoc:springdoc-openapi-starter-webmvc-ui:3.4.0")),
     INTEGRATION(on("4.2.1").web().boot("integration")),
     KAFKA(on("4.2.1").web().boot("kafka").set("spring.kafka.bootstrap-servers=127.0.0.1:1"));
 
