@@ -9,7 +9,7 @@ public interface CallbackContext {
 
     /**
      * Runs the callback on the current thread in this context. Then restores the previous context of the thread, which may belong to the
-     * application: a thread that only waits in {@code join()} also runs callbacks.
+     * application: a thread that cancels or completes a future also runs its callbacks.
      *
      * @param callback always runs, and gets the reason if a value of the application could not be read or set
      */

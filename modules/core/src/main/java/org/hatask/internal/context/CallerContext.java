@@ -30,7 +30,7 @@ public interface CallerContext {
         public void clear() {}
     };
 
-    /** The maximum length of the serialized thread-local values without the user, in characters. */
+    /** The maximum length of the serialized values without the user, in characters. */
     int MAX_LENGTH = 8000;
 
     /**
@@ -98,6 +98,20 @@ public interface CallerContext {
     /** Works like {@link #restore}, for the result of {@link #captureForStore}. A failure handler gets the values that can be set. */
     default void restoreFromStore(TaskDefinition task, String captured) {
         restore(captured);
+    }
+
+    /**
+     * Returns the scoped values of a captured text. {@link #restore} cannot set them, so the attempt must run within these bindings.
+     *
+     * @param required whether to throw a {@link org.hatask.HaException} instead of leaving an unreadable value unbound
+     */
+    default Bindings readBindings(String captured, boolean required) {
+        return Bindings.NONE;
+    }
+
+    /** Returns copies of the current thread's scoped values, which {@link #captureForCompletion} and {@link #captureForCallback} omit. */
+    default Bindings captureBindings() {
+        return Bindings.NONE;
     }
 
     /** Returns the name of the user in the result of {@link #captureForStore}, for display. */

@@ -176,6 +176,16 @@ public final class UserContext implements CallerContext {
     }
 
     @Override
+    public Bindings readBindings(String captured, boolean required) {
+        return others.readBindings(valuesOf(captured), required);
+    }
+
+    @Override
+    public Bindings captureBindings() {
+        return others.captureBindings();
+    }
+
+    @Override
     public Optional<String> userName(String captured) {
         int tab = captured.indexOf('\t');
         try {
@@ -238,9 +248,10 @@ public final class UserContext implements CallerContext {
         }
         // A servlet application has the user on the thread that calls the method, and may subscribe on another thread.
         Mono<?> asCaller = others.deferCall(callAs(currentUser(), call));
+        Function<ContextView, Mono<?>> bound = captureBindings().asFallback(call);
         return ReactiveSecurityContextHolder.getContext()
                 .mapNotNull(SecurityContext::getAuthentication)
-                .<Mono<?>>map(user -> Mono.deferContextual(callAs(user, call)))
+                .<Mono<?>>map(user -> Mono.deferContextual(callAs(user, bound)))
                 .defaultIfEmpty(asCaller)
                 .flatMap(chosen -> chosen);
     }

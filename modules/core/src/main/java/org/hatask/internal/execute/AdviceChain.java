@@ -14,6 +14,8 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.TaskContext;
 import org.hatask.internal.codec.Supertypes;
+import org.hatask.internal.context.Bindings;
+import org.hatask.internal.context.CallerContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -78,7 +80,7 @@ public final class AdviceChain {
     }
 
     /** Runs the advice of the calling node around the dispatch of a direct call. */
-    public @Nullable Object call(MethodInvocation invocation, Dispatch dispatch) throws Throwable {
+    public @Nullable Object call(MethodInvocation invocation, CallerContext context, Dispatch dispatch) throws Throwable {
         if (!(invocation instanceof ProxyMethodInvocation call && call.getProxy() instanceof Advised proxy)
                 || !hasOtherAdvice(proxy, call)) {
             return dispatch.run();
@@ -89,7 +91,12 @@ public final class AdviceChain {
             interceptors.addAll(interceptors(each, target, call.getMethod()).calling());
             each = asProxy(target);
         }
-        return interceptors.isEmpty() ? dispatch.run() : new CallingInvocation(call, interceptors, dispatch).start();
+        if (interceptors.isEmpty()) {
+            return dispatch.run();
+        }
+        // Spring's TaskDecorator passes only thread-locals to the thread of @Async.
+        Bindings bindings = context.captureBindings();
+        return new CallingInvocation(call, interceptors, () -> bindings.call(dispatch::run)).start();
     }
 
     /**
@@ -246,9 +253,9 @@ public final class AdviceChain {
             }
         }
 
-        /** Calls the method with its task context, after advice such as a bulkhead has changed the thread. */
+        /** Calls the method with its task context and scoped values, after advice such as a bulkhead has changed the thread. */
         private @Nullable Object invokeOnThreadOfAdvice() throws Exception {
-            return TaskContext.callWith(guard.attempt(), () -> {
+            return guard.attempt().callWithin(() -> {
                 try {
                     return super.invokeJoinpoint();
                 } catch (Throwable e) {

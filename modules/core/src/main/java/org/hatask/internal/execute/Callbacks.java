@@ -1,7 +1,9 @@
 package org.hatask.internal.execute;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.hatask.internal.attempt.TaskObserver;
+import org.hatask.internal.context.Bindings;
 import org.hatask.internal.context.CallbackContext;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
@@ -39,20 +41,25 @@ public final class Callbacks {
     public Executor forCurrentCaller(@Nullable String captured) {
         int depth = Nesting.depthOfNextCall();
         Runnable restore = callerContext.captureForCompletion(captured);
+        Bindings bindings = callerContext.captureBindings();
         TraceContext trace = TraceContext.current();
         Executor continuation = observer.inCurrentTrace(job -> threads.execute(() -> {
             try {
                 restore.run();
             } finally {
                 // The job completes a future, so it runs even if an accessor of the application has thrown an Error.
-                Nesting.<@Nullable Void>continueAt(depth, () -> {
-                    job.run();
-                    return null;
-                });
+                runAt(depth, () -> bindings.runCompletion(job));
             }
         }));
         // The span of a Java agent is no observation.
         return job -> continuation.execute(trace.wrap(job));
+    }
+
+    private static void runAt(int depth, Runnable job) {
+        Nesting.<@Nullable Void>continueAt(depth, () -> {
+            job.run();
+            return null;
+        });
     }
 
     /**
@@ -66,20 +73,35 @@ public final class Callbacks {
     /**
      * Captures the user, the registered values and the trace of the current thread, for a callback that it is attaching. Throws nothing.
      *
-     * @return null if the thread has neither a user nor a value other than the MDC
+     * @return null if the callback needs no change of its thread
      */
     @Nullable
     CallbackContext captureForCallback() {
         try {
             CallbackContext context = callerContext.captureForCallback(false);
+            Bindings bindings = callerContext.captureBindings();
             if (context == null) {
-                return null;
+                // The callback keeps the scoped values of the call, but never gets those of an application's thread.
+                return bindings.all().isEmpty() ? null : callback -> (Bindings.isInCompletion() ? Bindings.ofCompletion() : bindings).run(() -> callback.accept(null));
             }
             TraceContext trace = TraceContext.current();
             Executor inTrace = observer.inCurrentTrace(Runnable::run);
-            return callback -> context.run(failure -> inTrace.execute(trace.wrap(() -> callback.accept(failure))));
+            return callback -> runWith(bindings, () -> context.run(failure -> inTrace.execute(trace.wrap(() -> callback.accept(failure)))));
         } catch (RuntimeException e) {
             return callback -> callback.accept(e);
+        }
+    }
+
+    /**
+     * Moves the callback to another thread if the call has a scoped value that the callback must not see. A thread of the application
+     * keeps the callback, which may need the locks of that thread.
+     */
+    private void runWith(Bindings bindings, Runnable callback) {
+        if (Bindings.isInCompletion() && bindings.leaksOnCurrentThread()) {
+            int depth = Nesting.depthOfNextCall();
+            CompletableFuture.runAsync(() -> runAt(depth, () -> bindings.run(callback)), threads).join();
+        } else {
+            bindings.run(callback);
         }
     }
 }

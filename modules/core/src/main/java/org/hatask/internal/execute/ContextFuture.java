@@ -4,7 +4,10 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -15,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The future of a call, and each stage that is derived from it. Runs each callback in the context of the code that attached the callback,
- * because the application may share the future between users, for example in a cache. The callback of code without a context is passed
- * on unchanged. Thread-safe.
+ * because the application may share the future between users, for example in a cache. The callback of code without a context keeps
+ * the context of the call. Thread-safe.
  *
  * <p>If a value of that context cannot be set, the callback is treated as if the future had failed. So a callback that takes the
  * exception still runs, and the code that waits for it does not hang.
@@ -24,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public class ContextFuture<T extends @Nullable Object> extends CompletableFuture<T> {
 
     private final @Nullable Callbacks callbacks;
+
+    /** Null until a thread waits. Shared by all waits, because a wait that times out cannot remove its handler. */
+    private volatile @Nullable CompletableFuture<Boolean> done;
 
     /** @param callbacks null if all callbacks keep the context of the call */
     public ContextFuture(@Nullable Callbacks callbacks) {
@@ -54,6 +60,42 @@ public class ContextFuture<T extends @Nullable Object> extends CompletableFuture
 
     private void handleWithoutContext(BiFunction<T, Throwable, Object> handler) {
         super.handle(handler);
+    }
+
+    @Override
+    public T join() {
+        if (!isDone()) {
+            done().join();
+        }
+        return super.join();
+    }
+
+    @Override
+    public T get() throws InterruptedException, ExecutionException {
+        if (!isDone()) {
+            done().get();
+        }
+        return super.get();
+    }
+
+    @Override
+    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        if (!isDone()) {
+            done().get(timeout, unit);
+        }
+        return super.get(timeout, unit);
+    }
+
+    /** A thread that waits for a future also runs its callbacks, which would see that thread's tenant. So it waits for this one instead. */
+    private CompletableFuture<Boolean> done() {
+        CompletableFuture<Boolean> shared = done;
+        if (shared != null) {
+            return shared;
+        }
+        CompletableFuture<Boolean> created = new CompletableFuture<>();
+        handleWithoutContext((_, _) -> created.complete(true));
+        done = created;
+        return created;
     }
 
     @Override

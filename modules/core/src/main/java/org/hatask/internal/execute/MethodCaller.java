@@ -9,7 +9,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.hatask.HaException;
 import org.hatask.SnoozeException;
-import org.hatask.TaskContext;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.SlotListener;
@@ -17,6 +16,7 @@ import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.attempt.TaskObserver.AttemptOrigin;
 import org.hatask.internal.attempt.TaskObserver.RunObserver;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.context.Bindings;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.context.LogContext;
 import org.hatask.internal.definition.RetrySettings;
@@ -143,7 +143,8 @@ final class MethodCaller {
         Object result = null;
         Throwable error = null;
         try {
-            result = TaskContext.callWith(runningAttempt, () -> {
+            runningAttempt.setBindings(bindingsOf(runningAttempt));
+            result = runningAttempt.callWithin(() -> {
                 if (!runningAttempt.isOnCallerThread()) {
                     enterContext(runningAttempt);
                 }
@@ -162,6 +163,15 @@ final class MethodCaller {
         StopCause stop = awaitsFuture ? null : runningAttempt.end(error != null);
         observed.returned();
         return new MethodResult(observed, result, error, stop, !awaitsFuture);
+    }
+
+    private Bindings bindingsOf(RunningAttempt runningAttempt) {
+        Attempt attempt = runningAttempt.details();
+        return attempt.callerContext().isEmpty()
+                ? Bindings.NONE
+                : callerContext.readBindings(
+                        attempt.callerContext(),
+                        !runningAttempt.isDurable() || !CallerContext.isFailureHandler(attempt.task()));
     }
 
     private void enterContext(RunningAttempt runningAttempt) {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +22,7 @@ import org.hatask.internal.attempt.SlotListener;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.context.Bindings;
 import org.hatask.internal.context.LogContext;
 import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.execute.pool.WaitLimit;
@@ -57,6 +59,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private volatile boolean failedMasterCheck;
     private volatile boolean onCallerThread;
     private volatile @Nullable LogContext logContext;
+    private volatile Bindings bindings = Bindings.NONE;
 
     /** Null unless the attempt has had to wait for other attempts. */
     private volatile @Nullable BooleanSupplier leaveQueue;
@@ -140,6 +143,16 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     boolean isOnCallerThread() {
         return onCallerThread;
+    }
+
+    void setBindings(Bindings ofCaller) {
+        bindings = ofCaller;
+    }
+
+    /** Calls the work with this attempt as its task context, and with the scoped values of the caller. */
+    @Nullable
+    Object callWithin(Callable<@Nullable Object> work) throws Exception {
+        return bindings.<@Nullable Object, Exception>call(() -> TaskContext.callWith(this, work));
     }
 
     /**

@@ -207,7 +207,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         }
         return task.isDurable()
                 ? call(task, invocation, services)
-                : advice.call(invocation, () -> call(task, invocation, services));
+                : advice.call(invocation, services.callerContext(), () -> call(task, invocation, services));
     }
 
     private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Services services)

@@ -13,6 +13,7 @@ import java.util.function.Function;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
+import org.hatask.internal.context.Bindings;
 import org.hatask.internal.context.CallbackContext;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
@@ -149,6 +150,16 @@ public final class PageHelperSupport implements CallerCheck {
             @Override
             public void restoreFromStore(TaskDefinition task, String captured) {
                 others.restoreFromStore(task, withoutPage(captured));
+            }
+
+            @Override
+            public Bindings readBindings(String captured, boolean required) {
+                return others.readBindings(withoutPage(captured), required);
+            }
+
+            @Override
+            public Bindings captureBindings() {
+                return others.captureBindings();
             }
 
             // Omits the page, which the task has consumed.

@@ -9,22 +9,27 @@ import org.hatask.internal.context.UserContext;
 import org.hatask.internal.intercept.CallerCheck;
 import org.hatask.internal.intercept.PageHelperSupport;
 import org.hatask.internal.tracing.PropagatedContext;
+import org.hatask.internal.tracing.ScopedBean;
+import org.hatask.internal.tracing.ThreadLocalValue;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Propagates the caller's thread-locals to tasks if Micrometer's context propagation is on the class path, the
- * caller's user if Spring Security is, and the page of the next query if PageHelper is.
+ * Propagates the caller's registered values to tasks, the caller's user if Spring Security is on the class path, and the page of the next
+ * query if PageHelper is.
+ *
+ * @param values the part of the context for the registered values
  */
-record CallerContexts(CallerContext context, List<CallerCheck> checks) {
+record CallerContexts(CallerContext context, PropagatedContext values, List<CallerCheck> checks) {
 
     static CallerContexts detect(EngineSettings settings, ConfigurableListableBeanFactory beans) {
         ClassLoader loader = Objects.requireNonNull(beans.getBeanClassLoader());
-        CallerContext context = CallerContext.NONE;
+        List<ScopedBean> scopedBeans = ScopedBean.findAll(beans);
+        boolean hasRegistry = isPresent("io.micrometer.context.ContextRegistry");
+        PropagatedContext values = new PropagatedContext(
+                scopedBeans, hasRegistry ? ThreadLocalValue::findAll : List::of, settings.applicationPackages(), loader);
+        CallerContext context = hasRegistry || !scopedBeans.isEmpty() ? values : CallerContext.NONE;
         List<CallerCheck> checks = List.of();
-        if (isPresent("io.micrometer.context.ContextRegistry")) {
-            context = PropagatedContext.of(settings.applicationPackages(), loader);
-        }
         if (ClassUtils.isPresent(PageHelperSupport.HOLDER, loader)) {
             PageHelperSupport paging = new PageHelperSupport(loader);
             context = paging.addTo(context);
@@ -35,7 +40,7 @@ record CallerContexts(CallerContext context, List<CallerCheck> checks) {
                     new AuthenticationCodec(settings.applicationPackages(), loader, beans.getBean(KnownBeans.class));
             context = new UserContext(context, codec, beans, settings.propagateUser());
         }
-        return new CallerContexts(context, checks);
+        return new CallerContexts(context, values, checks);
     }
 
     private static boolean isPresent(String className) {

@@ -315,6 +315,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         registrar.collect();
         collectedTasks.complete(tasks());
         components.scan();
+        callers.values().prepare();
         MethodSecurity.requireUsers(context.getBeanFactory(), tasks().all(), settings.propagateUser());
         context.getBeanProvider(ColdStandby.class)
                 .ifAvailable(cold -> tasks().all().stream()

@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the registered values of a thread while one callback runs. The attaching thread adds the values, and the future then hands
+ * Replaces the registered thread-locals of a thread while one callback runs. The attaching thread adds the values, and the future then hands
  * this object to the thread of the callback.
  */
 final class CallbackValues implements CallbackContext {
@@ -33,8 +33,7 @@ final class CallbackValues implements CallbackContext {
     private @Nullable RuntimeException readFailure;
 
     /** @param required whether a failure of the accessor is reported to the callback */
-    @SuppressWarnings("unchecked")
-    void add(ThreadLocalAccessor<?> accessor, boolean required, Supplier<@Nullable Object> reader) {
+    void add(ThreadLocalAccessor<Object> accessor, boolean required, Supplier<@Nullable Object> reader) {
         Object value = null;
         try {
             value = reader.get();
@@ -43,7 +42,7 @@ final class CallbackValues implements CallbackContext {
                 readFailure = failureOf(accessor, e);
             }
         }
-        entries.add(new Entry((ThreadLocalAccessor<Object>) accessor, required, value));
+        entries.add(new Entry(accessor, required, value));
     }
 
     @Override

@@ -6,10 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.micrometer.context.ContextRegistry;
-import io.micrometer.context.ThreadLocalAccessor;
-import io.micrometer.context.integration.Slf4jThreadLocalAccessor;
-import io.micrometer.observation.contextpropagation.ObservationThreadLocalAccessor;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
@@ -21,12 +17,16 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
+import org.hatask.internal.context.Bindings;
 import org.hatask.internal.context.CallbackContext;
 import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.InvalidTaskException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
@@ -37,10 +37,9 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * Propagates the thread-locals for which the application has registered an accessor with Micrometer's context
- * propagation, such as a tenant. A task runs on another thread or node than its caller, so the values are copied as
- * JSON. Values of simple JDK types, collections and the application's own classes are supported, so a sender cannot
- * choose any other class to deserialize. Thread-safe.
+ * Propagates the {@linkplain RegisteredValue registered values}, such as a tenant. A task runs on another thread or node than its
+ * caller, so the values are copied as JSON. Values of simple JDK types, collections and the application's own classes are supported, so
+ * a sender cannot choose any other class to deserialize. Thread-safe.
  *
  * <p>A string, and a map of strings such as the MDC, are plain JSON. Any other value is serialized like an argument, and
  * that text is the only item of an array.
@@ -52,24 +51,6 @@ public final class PropagatedContext implements CallerContext {
     private static final ObjectMapper JSON =
             JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
 
-    /** The user and the trace travel separately. Sentry registers its accessor by itself, and its scopes cannot be copied. */
-    private static final List<String> PACKAGES_NOT_COPIED =
-            List.of("org.springframework.security.", "io.micrometer.tracing.", "io.sentry.");
-
-    /**
-     * The accessors of these frameworks hold their own state, such as the web request, so a task also runs without their values. The
-     * package of the registry is not listed, because the registry creates the accessor for a thread-local of the application.
-     */
-    private static final List<String> FRAMEWORK_PACKAGES = List.of(
-            "org.springframework.",
-            "io.micrometer.context.integration.",
-            "io.micrometer.observation.",
-            "io.opentelemetry.",
-            "io.grpc.",
-            "com.linecorp.armeria.",
-            "com.netflix.graphql.",
-            "org.apache.logging.");
-
     /** Applications often register these holders of Spring with accessors of their own. */
     private static final List<String> FRAMEWORK_TYPES = List.of(
             "org.springframework.context.i18n.LocaleContext",
@@ -78,41 +59,65 @@ public final class PropagatedContext implements CallerContext {
 
     private static final int MAX_UNKNOWN_KEYS = 100;
 
-    private static final String MDC_KEY = Slf4jThreadLocalAccessor.KEY;
+    private static final String MDC_KEY = ThreadLocalValue.MDC_KEY;
 
     private static final String INVALID = "the caller's context cannot be read: the data is too long or no JSON object";
 
-    private final ContextRegistry registry;
+    private final List<ScopedBean> scopedBeans;
+    private final Supplier<List<ThreadLocalValue>> threadLocals;
     private final StateFormat.Values stateFormat;
     private final List<Class<?>> frameworkTypes;
     private final Set<String> loggedUnsupportedKeys = ConcurrentHashMap.newKeySet();
     private final Set<String> loggedUnknownKeys = ConcurrentHashMap.newKeySet();
-    private final Set<Object> loggedUnclearedKeys = ConcurrentHashMap.newKeySet();
+    private final Set<String> loggedUnclearedKeys = ConcurrentHashMap.newKeySet();
 
-    /** Creates the context with Micrometer's global registry. */
-    public static CallerContext of(List<String> applicationPackages, ClassLoader loader) {
-        return new PropagatedContext(ContextRegistry.getInstance(), applicationPackages, loader);
-    }
-
-    /** @param packages the application's packages, whose classes are allowed as values */
-    public PropagatedContext(ContextRegistry registry, Collection<String> packages, ClassLoader loader) {
+    /**
+     * @param threadLocals is called for each use, because the application can register a thread-local at any time
+     * @param packages the application's packages, whose classes are allowed as values
+     */
+    public PropagatedContext(
+            List<ScopedBean> scopedBeans,
+            Supplier<List<ThreadLocalValue>> threadLocals,
+            Collection<String> packages,
+            ClassLoader loader) {
         this.stateFormat = StateFormat.writingFormat1(MAX_LENGTH, packages)
                 .values(Map.of("value", Object.class), loader, List.of());
-        this.registry = registry;
+        this.scopedBeans = scopedBeans;
+        this.threadLocals = threadLocals;
         this.frameworkTypes = FRAMEWORK_TYPES.stream()
                 .filter(name -> ClassUtils.isPresent(name, loader))
                 .<Class<?>>map(name -> ClassUtils.resolveClassName(name, loader))
                 .toList();
     }
 
+    /** Looks up the scoped values at the start, and refuses a thread-local with the key of one of them. */
+    public void prepare() {
+        scopedBeans.forEach(scoped -> scoped.bean().get());
+        for (ThreadLocalValue threadLocal : threadLocals.get()) {
+            String key = threadLocal.key();
+            if (scopedBeans.stream().anyMatch(bean -> bean.key().equals(key))) {
+                throw new InvalidTaskException(
+                        "The ScopedValue bean '" + key + "' and a ThreadLocalAccessor have the same key."
+                                + " A task would get only one of the two values.",
+                        "Remove the accessor if the bean replaces it. Otherwise rename the bean.");
+            }
+        }
+    }
+
+    private List<? extends RegisteredValue> registeredValues() {
+        return scopedBeans.isEmpty()
+                ? threadLocals.get()
+                : Stream.<RegisteredValue>concat(scopedBeans.stream(), threadLocals.get().stream()).toList();
+    }
+
     @Override
     public String capture(String taskName) {
         ObjectNode values = null;
-        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            JsonNode value = serialize(taskName, accessor);
+        for (RegisteredValue registered : registeredValues()) {
+            JsonNode value = serialize(taskName, registered);
             if (value != null) {
                 values = values == null ? JSON.createObjectNode() : values;
-                values.set(keyOf(accessor), value);
+                values.set(registered.key(), value);
             }
         }
         return values == null ? "" : toJson(taskName, values);
@@ -121,10 +126,10 @@ public final class PropagatedContext implements CallerContext {
     @Override
     public String captureValues(String taskName) {
         Map<String, JsonNode> sorted = new TreeMap<>();
-        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            JsonNode value = isMdc(accessor) ? null : serialize(taskName, accessor);
+        for (RegisteredValue registered : registeredValues()) {
+            JsonNode value = isMdc(registered) ? null : serialize(taskName, registered);
             if (value != null) {
-                sorted.put(keyOf(accessor), value.isObject() ? sortByKey(value) : value);
+                sorted.put(registered.key(), value.isObject() ? sortByKey(value) : value);
             }
         }
         return sorted.isEmpty() ? "" : toJson(taskName, JSON.createObjectNode().setAll(sorted));
@@ -182,13 +187,13 @@ public final class PropagatedContext implements CallerContext {
         if (values == null) {
             return Optional.of(INVALID);
         }
-        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            JsonNode value = values.get(keyOf(accessor));
-            if (value != null && isCopied(accessor) && !belongsToFramework(accessor)) {
+        for (RegisteredValue registered : registeredValues()) {
+            JsonNode value = values.get(registered.key());
+            if (value != null && registered.isCopied() && !registered.belongsToFramework()) {
                 try {
                     deserialize(value);
                 } catch (ValueCodecException e) {
-                    return Optional.of(describe(keyOf(accessor)) + " cannot be read: " + e.getMessage());
+                    return Optional.of(describe(registered.key()) + " cannot be read: " + e.getMessage());
                 }
             }
         }
@@ -218,45 +223,22 @@ public final class PropagatedContext implements CallerContext {
         return value;
     }
 
-    private static String keyOf(ThreadLocalAccessor<?> accessor) {
-        return String.valueOf(accessor.key());
-    }
-
     private static String describe(String key) {
         return "the context value '" + OneLine.of(key) + "'";
     }
 
-    private static boolean isMdc(ThreadLocalAccessor<?> accessor) {
-        return accessor.key().equals(MDC_KEY);
-    }
-
-    private static boolean belongsToFramework(ThreadLocalAccessor<?> accessor) {
-        return isIn(FRAMEWORK_PACKAGES, accessor);
-    }
-
-    private static boolean isIn(List<String> packages, ThreadLocalAccessor<?> accessor) {
-        String name = accessor.getClass().getName();
-        for (String prefix : packages) {
-            if (name.startsWith(prefix)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Returns false for the values that belong to TaskObservations, to UserContext, or to a library's own state. */
-    private static boolean isCopied(ThreadLocalAccessor<?> accessor) {
-        return !accessor.key().equals(ObservationThreadLocalAccessor.KEY) && !isIn(PACKAGES_NOT_COPIED, accessor);
+    private static boolean isMdc(RegisteredValue registered) {
+        return registered.key().equals(MDC_KEY);
     }
 
     /** Returns null if the current thread has no value to pass on. An exception of the application's accessor reaches the caller. */
-    private @Nullable JsonNode serialize(String taskName, ThreadLocalAccessor<?> accessor) {
-        Object value = read(accessor);
+    private @Nullable JsonNode serialize(String taskName, RegisteredValue registered) {
+        Object value = registered.read();
         try {
             return value == null ? null : serialize(value);
         } catch (ValueCodecException e) {
-            String name = describe(keyOf(accessor));
-            if (!isFrameworkState(accessor, value)) {
+            String name = describe(registered.key());
+            if (!isFrameworkState(registered, value)) {
                 throw new HaTaskRejectedException(
                         "Task " + taskName + " was not started, because " + name + " cannot be copied: "
                                 + e.getMessage()
@@ -276,20 +258,8 @@ public final class PropagatedContext implements CallerContext {
         }
     }
 
-    private static @Nullable Object read(ThreadLocalAccessor<?> accessor) {
-        try {
-            return isCopied(accessor) ? accessor.getValue() : null;
-        } catch (RuntimeException e) {
-            if (!belongsToFramework(accessor)) {
-                throw e;
-            }
-            log.debug("The accessor of the context value '{}' threw, so its value is omitted", accessor.key(), e);
-            return null;
-        }
-    }
-
-    private boolean isFrameworkState(ThreadLocalAccessor<?> accessor, @Nullable Object value) {
-        return belongsToFramework(accessor) || frameworkTypes.stream().anyMatch(type -> type.isInstance(value));
+    private boolean isFrameworkState(RegisteredValue registered, @Nullable Object value) {
+        return registered.belongsToFramework() || frameworkTypes.stream().anyMatch(type -> type.isInstance(value));
     }
 
     private JsonNode serialize(Object value) throws ValueCodecException {
@@ -349,12 +319,17 @@ public final class PropagatedContext implements CallerContext {
                     INVALID);
             return;
         }
-        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            JsonNode value = values.remove(keyOf(accessor));
-            if (value != null && isCopied(accessor)) {
-                set(accessor, value, required);
+        for (ThreadLocalValue threadLocal : threadLocals.get()) {
+            JsonNode value = values.remove(threadLocal.key());
+            if (value != null && threadLocal.isCopied()) {
+                try {
+                    threadLocal.accessor().setValue(deserialize(value));
+                } catch (ValueCodecException | RuntimeException e) {
+                    reportUnset(threadLocal, e, required);
+                }
             }
         }
+        scopedBeans.forEach(bean -> values.remove(bean.key()));
         values.fieldNames().forEachRemaining(this::warnOfMissingAccessor);
     }
 
@@ -362,10 +337,37 @@ public final class PropagatedContext implements CallerContext {
     private void warnOfMissingAccessor(String key) {
         if (loggedUnknownKeys.size() < MAX_UNKNOWN_KEYS && loggedUnknownKeys.add(key)) {
             log.warn(
-                    "Tasks run without {} of their callers, because this node has no accessor with that key."
-                            + " If they need the value, register its ThreadLocalAccessor on all nodes. This is logged once",
+                    "Tasks run without {} of their callers, because this node has no accessor and no ScopedValue bean with"
+                            + " that key. If they need the value, register it on all nodes. This is logged once",
                     describe(key));
         }
+    }
+
+    @Override
+    public Bindings readBindings(String captured, boolean required) {
+        ObjectNode values = scopedBeans.isEmpty() ? null : parse(captured);
+        return bind(bean -> {
+            JsonNode value = values == null ? null : values.get(bean.key());
+            try {
+                return value == null ? null : deserialize(value);
+            } catch (ValueCodecException | RuntimeException e) {
+                reportUnset(bean, e, required);
+                return null;
+            }
+        });
+    }
+
+    @Override
+    public Bindings captureBindings() {
+        return bind(this::copyForCallback);
+    }
+
+    private Bindings bind(Function<ScopedBean, @Nullable Object> valueOf) {
+        return scopedBeans.isEmpty()
+                ? Bindings.NONE
+                : new Bindings(scopedBeans.stream()
+                        .map(scoped -> new Bindings.Binding(scoped.bean().get(), valueOf.apply(scoped)))
+                        .toList());
     }
 
     @Override
@@ -393,9 +395,9 @@ public final class PropagatedContext implements CallerContext {
             return null;
         }
         CallbackValues values = new CallbackValues();
-        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            if (isCopied(accessor)) {
-                values.add(accessor, !belongsToFramework(accessor), () -> copyForCallback(accessor));
+        for (ThreadLocalValue threadLocal : threadLocals.get()) {
+            if (threadLocal.isCopied()) {
+                values.add(threadLocal.accessor(), !threadLocal.belongsToFramework(), () -> copyForCallback(threadLocal));
             }
         }
         return values;
@@ -403,7 +405,8 @@ public final class PropagatedContext implements CallerContext {
 
     /** Operators such as {@code subscribeOn} and {@code retryWhen} subscribe on a thread without the caller's values. */
     @Override
-    public Mono<?> deferCall(Function<ContextView, Mono<?>> call) {
+    public Mono<?> deferCall(Function<ContextView, Mono<?>> unbound) {
+        Function<ContextView, Mono<?>> call = captureBindings().asFallback(unbound);
         CallbackContext caller = captureForCallback(false);
         return Mono.deferContextual(context -> {
             if (caller == null || hasValueOtherThanMdc()) {
@@ -416,10 +419,10 @@ public final class PropagatedContext implements CallerContext {
     }
 
     private boolean hasValueOtherThanMdc() {
-        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+        for (RegisteredValue registered : registeredValues()) {
             try {
-                Object value = isMdc(accessor) ? null : read(accessor);
-                if (value != null && (!isFrameworkState(accessor, value) || copyForCallback(accessor) != null)) {
+                Object value = isMdc(registered) ? null : registered.read();
+                if (value != null && (!isFrameworkState(registered, value) || copyForCallback(registered) != null)) {
                     return true;
                 }
             } catch (RuntimeException | Error e) {
@@ -431,52 +434,41 @@ public final class PropagatedContext implements CallerContext {
     }
 
     /** Copies the value, because the application may reuse the object for its next tenant. */
-    private @Nullable Object copyForCallback(ThreadLocalAccessor<?> accessor) {
-        Object value = read(accessor);
+    private @Nullable Object copyForCallback(RegisteredValue registered) {
+        Object value = registered.read();
         try {
             return value == null || value instanceof String ? value : deserialize(serialize(value));
         } catch (ValueCodecException e) {
             // The callback runs in this process, so the object itself will do. A web request may have ended by then.
-            return isFrameworkState(accessor, value) ? null : value;
+            return isFrameworkState(registered, value) ? null : value;
         }
     }
 
     @Override
     public void clear() {
-        for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
+        for (ThreadLocalValue threadLocal : threadLocals.get()) {
             try {
-                if (accessor instanceof ObservationThreadLocalAccessor observations) {
-                    // The setValue() of this accessor would open another scope instead of removing one.
-                    observations.getObservationRegistry().setCurrentObservationScope(null);
-                } else if (accessor.getValue() != null) {
-                    // Without an argument, setValue removes the value.
-                    accessor.setValue();
-                }
+                threadLocal.clear();
             } catch (RuntimeException | Error e) {
-                if (loggedUnclearedKeys.add(accessor.key())) {
+                if (loggedUnclearedKeys.add(threadLocal.key())) {
                     log.warn(
                             "The context value '{}' could not be cleared after a task; the next task may see it."
                                     + " Implement setValue() without parameters in its ThreadLocalAccessor",
-                            accessor.key(),
+                            threadLocal.key(),
                             e);
                 }
             }
         }
     }
 
-    @SuppressWarnings("unchecked")
-    private <V> void set(ThreadLocalAccessor<V> accessor, JsonNode json, boolean required) {
-        try {
-            accessor.setValue((V) deserialize(json));
-        } catch (ValueCodecException | RuntimeException e) {
-            // Name only the type of the exception, because its message could contain the value.
-            String problem = describe(keyOf(accessor)) + " cannot be set ("
-                    + e.getClass().getName() + ")";
-            String remedy = "Check that its ThreadLocalAccessor accepts the value, and uses the same type on all nodes";
-            if (required && !belongsToFramework(accessor)) {
-                throw new HaException("The task was not executed, because " + problem + ". " + remedy + ".", e);
-            }
-            log.warn("A task or the completion of a future continues although {}. {}", problem, remedy);
+    /** @param required whether to throw if the value belongs to the application */
+    private static void reportUnset(RegisteredValue registered, Exception cause, boolean required) {
+        // Name only the type of the exception, because its message could contain the value.
+        String problem = describe(registered.key()) + " cannot be set (" + cause.getClass().getName() + ")";
+        String remedy = "Check that its ThreadLocalAccessor accepts the value, and that all nodes use the same type";
+        if (required && !registered.belongsToFramework()) {
+            throw new HaException("The task was not executed, because " + problem + ". " + remedy + ".", cause);
         }
+        log.warn("A task or the completion of a future continues although {}. {}", problem, remedy);
     }
 }

@@ -17,6 +17,7 @@ import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.tracing.PropagatedContext;
+import org.hatask.internal.tracing.ThreadLocalValue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.MDC;
@@ -55,7 +56,7 @@ class CallerContextTest {
     private CallerContext contextThatAllows(String... packages) {
         ClassLoader loader = getClass().getClassLoader();
         return new UserContext(
-                new PropagatedContext(registry, List.of(packages), loader),
+                new PropagatedContext(List.of(), () -> ThreadLocalValue.findAll(registry), List.of(packages), loader),
                 new AuthenticationCodec(List.of(packages), loader, value -> false),
                 new DefaultListableBeanFactory(),
                 true);

@@ -23,6 +23,7 @@ import org.hatask.internal.context.AuthenticationCodec;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.context.UserContext;
 import org.hatask.internal.tracing.PropagatedContext;
+import org.hatask.internal.tracing.ThreadLocalValue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,7 +48,7 @@ class ContextFutureTest {
             .registerThreadLocalAccessor("tenant", TENANT::get, ContextFutureTest::setTenant, TENANT::remove)
             .registerThreadLocalAccessor(new Slf4jThreadLocalAccessor());
     private final CallerContext context = new UserContext(
-            new PropagatedContext(registry, List.of(), loader),
+            new PropagatedContext(List.of(), () -> ThreadLocalValue.findAll(registry), List.of(), loader),
             new AuthenticationCodec(List.of(), loader, value -> false),
             new DefaultListableBeanFactory(),
             true);

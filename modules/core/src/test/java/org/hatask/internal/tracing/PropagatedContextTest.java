@@ -28,7 +28,7 @@ class PropagatedContextTest {
     private final ThreadLocal<Object> value = new ThreadLocal<>();
     private final ContextRegistry registry = new ContextRegistry().registerThreadLocalAccessor("value", value);
     private final CallerContext context =
-            new PropagatedContext(registry, List.of(), PropagatedContextTest.class.getClassLoader());
+            new PropagatedContext(List.of(), () -> ThreadLocalValue.findAll(registry), List.of(), PropagatedContextTest.class.getClassLoader());
 
     static Stream<Object> values() {
         return Stream.of(
@@ -72,7 +72,7 @@ class PropagatedContextTest {
     void clearRemovesTheRegisteredValues() {
         value.set("left behind");
 
-        new PropagatedContext(registry, List.of(), PropagatedContextTest.class.getClassLoader()).clear();
+        new PropagatedContext(List.of(), () -> ThreadLocalValue.findAll(registry), List.of(), PropagatedContextTest.class.getClassLoader()).clear();
 
         assertThat(value.get()).isNull();
     }

@@ -34,6 +34,7 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.tracing.PropagatedContext;
+import org.hatask.internal.tracing.ThreadLocalValue;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -63,8 +64,9 @@ class RowFuzz {
     private static final TaskFailure FAILURE = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
 
     private static final TaskDefinition TASK = Tasks.of(Desk.class, "work");
+    private static final ContextRegistry REGISTRY = new ContextRegistry().registerThreadLocalAccessor("tenant", new ThreadLocal<>());
     private static final PropagatedContext CONTEXT = new PropagatedContext(
-            new ContextRegistry().registerThreadLocalAccessor("tenant", new ThreadLocal<>()),
+            List.of(), () -> ThreadLocalValue.findAll(REGISTRY),
             List.of(),
             RowFuzz.class.getClassLoader());
 
