@@ -43,7 +43,7 @@ public interface HaTasks {
      * Prepares a submission. Nothing is stored until {@link TaskSubmission#submit()} or {@link #submitAll} is called. Method security
      * and method validation check the call here, and throw the same exceptions as for a call of the method.
      *
-     * <p>The task gets the user and the registered thread-local values that the current thread has when the lambda calls the task. The
+     * <p>The task gets the user and the registered values that the current thread has when the lambda calls the task. The
      * submitting thread adds only those that are missing, and its trace. If that thread has another user or value,
      * {@link TaskSubmission#submit()} refuses the task.
      *

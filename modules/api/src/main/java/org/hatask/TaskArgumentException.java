@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *       console and a migration see only these bytes. A field or an enum constant that only the sender declares counts
  *       as an unknown field, except with the lite runtime. A {@code DynamicMessage} and a message with extensions are
  *       refused, so pass their {@code toByteArray()}.
- *   <li>In a registered thread-local value, a message of protobuf is copied by its Java fields, and a
+ *   <li>In a registered context value, a message of protobuf is copied by its Java fields, and a
  *       {@code java.sql.Date} as a point in time. Use an id or a {@code LocalDate} there.
  * </ul>
  *

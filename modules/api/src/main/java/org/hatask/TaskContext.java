@@ -51,13 +51,15 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p><b>A callback on a task's future</b> has no such context, but gets the user, the trace and the registered
- * thread-local values of the code that attached it, also on the executor of {@code thenApplyAsync}. The thread gets its
+ * values of the code that attached it, also on the executor of {@code thenApplyAsync}. The thread gets its
  * previous values back afterwards. If that code has no user and no value other than the MDC, a callback on HA Task's
- * threads gets those of the call instead.
+ * threads gets those of the call instead. If your own thread cancels or completes the future, it runs the callbacks. A
+ * {@link ScopedValue} that only this thread has is then bound to null in them, because a binding cannot be removed.
  *
  * <p>A {@code Mono} takes the values and the trace from the thread that subscribes, and the user from the Reactor
  * context if there is one. If the subscriber has neither a value nor such a user, as after {@code subscribeOn}, the
- * task gets those of the code that called the method. If an accessor throws when HA Task completes a {@code Mono} or a
+ * task gets those of the code that called the method. Each {@link ScopedValue} that the subscriber has not bound comes
+ * from that code too. If an accessor throws when HA Task completes a {@code Mono} or a
  * future, the operators and the callbacks after {@code allOf} run without that value, and the node logs a warning.
  */
 public interface TaskContext {
@@ -97,7 +99,7 @@ public interface TaskContext {
 
     /**
      * Returns a {@code Runnable} that runs {@code work} with this context on any thread, and then restores the previous context of
-     * that thread. The user, the transaction and other thread-locals are not passed on. HA Task does not interrupt that thread, so long
+     * that thread. The user, the transaction, scoped values and thread-locals are not passed on. HA Task does not interrupt that thread, so long
      * work should check {@link #isCancelled()}.
      *
      * <pre>

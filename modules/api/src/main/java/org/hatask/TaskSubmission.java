@@ -113,7 +113,7 @@ public interface TaskSubmission {
      * @throws IllegalArgumentException if the time to live is not longer than the delay, {@link #replaceWaiting} has no idempotency key,
      *     or the task store does not support an option
      * @throws HaTaskRejectedException if the {@linkplain #idempotencyKey idempotency key} belongs to another user, or if the user or
-     *     a registered thread-local value differs from the one at {@link HaTasks#prepare}. The MDC and an anonymous user may differ
+     *     a registered value differs from the one at {@link HaTasks#prepare}. The MDC and an anonymous user may differ
      * @throws TaskStoreException if the store is unavailable or full, the arguments are too large, the idempotency key contains NUL,
      *     the idempotency key or the {@link TaskKey} contains half of a surrogate pair, or the transaction is routed to a
      *     database that no node polls. The task is then not stored, except that the outcome of a

@@ -10,7 +10,7 @@ import org.springframework.security.core.GrantedAuthority;
  * type if durable tasks need your own principal, or must not run for a revoked user. Without the bean, the principal is Spring
  * Security's {@code User}.
  *
- * <p>HA Task calls the resolver before each attempt, on the task's thread, with the caller's registered thread-locals and outside the
+ * <p>HA Task calls the resolver before each attempt, on the task's thread, with the caller's registered values and outside the
  * task's transaction. Implementations must be thread-safe. The resolver is not called for direct calls, for scheduled runs, or if the
  * caller was anonymous or not authenticated.
  */

@@ -20,7 +20,8 @@ public record Bindings(List<Binding> all) {
     private static final ScopedValue<Bindings> COMPLETION = ScopedValue.newInstance();
 
     /** @param value null if the work must see no value */
-    public record Binding(ScopedValue<@Nullable Object> key, @Nullable Object value) {
+    public record Binding(
+            ScopedValue<@Nullable Object> key, @Nullable Object value) {
 
         /** Returns whether the current thread has a value that the work must not see. */
         private boolean isLeaked() {

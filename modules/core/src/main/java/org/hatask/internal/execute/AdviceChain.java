@@ -80,7 +80,8 @@ public final class AdviceChain {
     }
 
     /** Runs the advice of the calling node around the dispatch of a direct call. */
-    public @Nullable Object call(MethodInvocation invocation, CallerContext context, Dispatch dispatch) throws Throwable {
+    public @Nullable Object call(MethodInvocation invocation, CallerContext context, Dispatch dispatch)
+            throws Throwable {
         if (!(invocation instanceof ProxyMethodInvocation call && call.getProxy() instanceof Advised proxy)
                 || !hasOtherAdvice(proxy, call)) {
             return dispatch.run();

@@ -82,11 +82,16 @@ public final class Callbacks {
             Bindings bindings = callerContext.captureBindings();
             if (context == null) {
                 // The callback keeps the scoped values of the call, but never gets those of an application's thread.
-                return bindings.all().isEmpty() ? null : callback -> (Bindings.isInCompletion() ? Bindings.ofCompletion() : bindings).run(() -> callback.accept(null));
+                return bindings.all().isEmpty()
+                        ? null
+                        : callback -> (Bindings.isInCompletion() ? Bindings.ofCompletion() : bindings)
+                                .run(() -> callback.accept(null));
             }
             TraceContext trace = TraceContext.current();
             Executor inTrace = observer.inCurrentTrace(Runnable::run);
-            return callback -> runWith(bindings, () -> context.run(failure -> inTrace.execute(trace.wrap(() -> callback.accept(failure)))));
+            return callback -> runWith(
+                    bindings,
+                    () -> context.run(failure -> inTrace.execute(trace.wrap(() -> callback.accept(failure)))));
         } catch (RuntimeException e) {
             return callback -> callback.accept(e);
         }
@@ -99,7 +104,8 @@ public final class Callbacks {
     private void runWith(Bindings bindings, Runnable callback) {
         if (Bindings.isInCompletion() && bindings.leaksOnCurrentThread()) {
             int depth = Nesting.depthOfNextCall();
-            CompletableFuture.runAsync(() -> runAt(depth, () -> bindings.run(callback)), threads).join();
+            CompletableFuture.runAsync(() -> runAt(depth, () -> bindings.run(callback)), threads)
+                    .join();
         } else {
             bindings.run(callback);
         }

@@ -27,7 +27,10 @@ record CallerContexts(CallerContext context, PropagatedContext values, List<Call
         List<ScopedBean> scopedBeans = ScopedBean.findAll(beans);
         boolean hasRegistry = isPresent("io.micrometer.context.ContextRegistry");
         PropagatedContext values = new PropagatedContext(
-                scopedBeans, hasRegistry ? ThreadLocalValue::findAll : List::of, settings.applicationPackages(), loader);
+                scopedBeans,
+                hasRegistry ? ThreadLocalValue::findAll : List::of,
+                settings.applicationPackages(),
+                loader);
         CallerContext context = hasRegistry || !scopedBeans.isEmpty() ? values : CallerContext.NONE;
         List<CallerCheck> checks = List.of();
         if (ClassUtils.isPresent(PageHelperSupport.HOLDER, loader)) {

@@ -107,7 +107,8 @@ public final class PropagatedContext implements CallerContext {
     private List<? extends RegisteredValue> registeredValues() {
         return scopedBeans.isEmpty()
                 ? threadLocals.get()
-                : Stream.<RegisteredValue>concat(scopedBeans.stream(), threadLocals.get().stream()).toList();
+                : Stream.<RegisteredValue>concat(scopedBeans.stream(), threadLocals.get().stream())
+                        .toList();
     }
 
     @Override
@@ -397,7 +398,8 @@ public final class PropagatedContext implements CallerContext {
         CallbackValues values = new CallbackValues();
         for (ThreadLocalValue threadLocal : threadLocals.get()) {
             if (threadLocal.isCopied()) {
-                values.add(threadLocal.accessor(), !threadLocal.belongsToFramework(), () -> copyForCallback(threadLocal));
+                values.add(
+                        threadLocal.accessor(), !threadLocal.belongsToFramework(), () -> copyForCallback(threadLocal));
             }
         }
         return values;
@@ -464,7 +466,8 @@ public final class PropagatedContext implements CallerContext {
     /** @param required whether to throw if the value belongs to the application */
     private static void reportUnset(RegisteredValue registered, Exception cause, boolean required) {
         // Name only the type of the exception, because its message could contain the value.
-        String problem = describe(registered.key()) + " cannot be set (" + cause.getClass().getName() + ")";
+        String problem = describe(registered.key()) + " cannot be set ("
+                + cause.getClass().getName() + ")";
         String remedy = "Check that its ThreadLocalAccessor accepts the value, and that all nodes use the same type";
         if (required && !registered.belongsToFramework()) {
             throw new HaException("The task was not executed, because " + problem + ". " + remedy + ".", cause);

@@ -19,7 +19,8 @@ public record ScopedBean(String key, Supplier<ScopedValue<@Nullable Object>> bea
     @SuppressWarnings("unchecked")
     public static List<ScopedBean> findAll(ListableBeanFactory beans) {
         return Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, ScopedValue.class, true, false))
-                .map(name -> new ScopedBean(name, SingletonSupplier.of(() -> (ScopedValue<@Nullable Object>) beans.getBean(name))))
+                .map(name -> new ScopedBean(
+                        name, SingletonSupplier.of(() -> (ScopedValue<@Nullable Object>) beans.getBean(name))))
                 .toList();
     }
 

@@ -27,8 +27,11 @@ class PropagatedContextTest {
 
     private final ThreadLocal<Object> value = new ThreadLocal<>();
     private final ContextRegistry registry = new ContextRegistry().registerThreadLocalAccessor("value", value);
-    private final CallerContext context =
-            new PropagatedContext(List.of(), () -> ThreadLocalValue.findAll(registry), List.of(), PropagatedContextTest.class.getClassLoader());
+    private final CallerContext context = new PropagatedContext(
+            List.of(),
+            () -> ThreadLocalValue.findAll(registry),
+            List.of(),
+            PropagatedContextTest.class.getClassLoader());
 
     static Stream<Object> values() {
         return Stream.of(
@@ -72,7 +75,12 @@ class PropagatedContextTest {
     void clearRemovesTheRegisteredValues() {
         value.set("left behind");
 
-        new PropagatedContext(List.of(), () -> ThreadLocalValue.findAll(registry), List.of(), PropagatedContextTest.class.getClassLoader()).clear();
+        new PropagatedContext(
+                        List.of(),
+                        () -> ThreadLocalValue.findAll(registry),
+                        List.of(),
+                        PropagatedContextTest.class.getClassLoader())
+                .clear();
 
         assertThat(value.get()).isNull();
     }

@@ -94,7 +94,8 @@ class ScopedValueBeansTest {
                             .web(WebApplicationType.NONE)
                             .run("--ha.standalone=true", "--ha.task-store.type=jdbc")
                             .close())
-                    .hasStackTraceContaining("The ScopedValue bean 'customer' and a ThreadLocalAccessor have the same key");
+                    .hasStackTraceContaining(
+                            "The ScopedValue bean 'customer' and a ThreadLocalAccessor have the same key");
         } finally {
             ContextRegistry.getInstance().removeThreadLocalAccessor("customer");
         }

@@ -254,7 +254,8 @@ class ScopedValuesTest {
         CompletableFuture<String> shared = heldCallOfAsh(durable);
         var ofBirch = as("birch", () -> shared.thenApply(_ -> tenant()));
         var onExecutor = as("birch", () -> shared.thenApplyAsync(_ -> tenant()));
-        var withoutTenant = ScopedValue.where(LANGUAGE, "de").call(() -> shared.thenApply(_ -> tenant() + " in " + LANGUAGE.get()));
+        var withoutTenant =
+                ScopedValue.where(LANGUAGE, "de").call(() -> shared.thenApply(_ -> tenant() + " in " + LANGUAGE.get()));
         var withoutContext = shared.thenApply(_ -> tenant());
         var afterAllOf = CompletableFuture.allOf(shared).thenApply(_ -> tenant());
 
@@ -292,14 +293,17 @@ class ScopedValuesTest {
     void aThreadThatCancelsTheFutureRunsTheCallbacksWithItsLocksButWithoutItsValue() {
         CompletableFuture<String> shared = heldCallOfAsh(false);
         Object lock = new Object();
-        Supplier<CompletableFuture<String>> attach = () -> shared.handle((_, _) -> tenant() + " " + Thread.holdsLock(lock));
+        Supplier<CompletableFuture<String>> attach =
+                () -> shared.handle((_, _) -> tenant() + " " + Thread.holdsLock(lock));
         var callbacks = List.of(attach.get(), ScopedValue.where(LANGUAGE, "de").call(attach::get), as("cedar", attach));
 
         synchronized (lock) {
             as("birch", () -> shared.cancel(true));
         }
 
-        assertThat(callbacks).extracting(CompletableFuture::join).containsExactly("null true", "null true", "cedar true");
+        assertThat(callbacks)
+                .extracting(CompletableFuture::join)
+                .containsExactly("null true", "null true", "cedar true");
     }
 
     @Test
@@ -307,10 +311,10 @@ class ScopedValuesTest {
         Mono<String> ofAsh = as("ash", desk::mono);
         var user = ReactiveSecurityContextHolder.withAuthentication(new TestingAuthenticationToken("ann", ""));
 
-        assertThat(as("birch", ofAsh::block)).isEqualTo("birch");
+        assertThat(as("birch", ofAsh::toFuture).join()).isEqualTo("birch");
         assertThat(ofAsh.subscribeOn(Schedulers.boundedElastic()).block()).isEqualTo("ash");
         assertThat(ofAsh.contextWrite(user).block()).isEqualTo("ash");
-        assertThat(ScopedValue.where(LANGUAGE, "de").call(ofAsh::block)).isEqualTo("ash");
+        assertThat(ScopedValue.where(LANGUAGE, "de").call(ofAsh::toFuture).join()).isEqualTo("ash");
     }
 
     @Test

@@ -64,11 +64,10 @@ class RowFuzz {
     private static final TaskFailure FAILURE = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
 
     private static final TaskDefinition TASK = Tasks.of(Desk.class, "work");
-    private static final ContextRegistry REGISTRY = new ContextRegistry().registerThreadLocalAccessor("tenant", new ThreadLocal<>());
+    private static final ContextRegistry REGISTRY =
+            new ContextRegistry().registerThreadLocalAccessor("tenant", new ThreadLocal<>());
     private static final PropagatedContext CONTEXT = new PropagatedContext(
-            List.of(), () -> ThreadLocalValue.findAll(REGISTRY),
-            List.of(),
-            RowFuzz.class.getClassLoader());
+            List.of(), () -> ThreadLocalValue.findAll(REGISTRY), List.of(), RowFuzz.class.getClassLoader());
 
     /** The columns with a format of their own come first, so that the seeds keep their meaning when columns are added. */
     private static final String FIRST = "'ARGUMENTS', 'RESULT', 'FAILURE', 'ATTEMPTS', 'PROGRESS', 'CALLER_CONTEXT'";
