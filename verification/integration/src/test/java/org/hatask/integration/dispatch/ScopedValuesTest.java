@@ -314,7 +314,8 @@ class ScopedValuesTest {
         assertThat(as("birch", ofAsh::toFuture).join()).isEqualTo("birch");
         assertThat(ofAsh.subscribeOn(Schedulers.boundedElastic()).block()).isEqualTo("ash");
         assertThat(ofAsh.contextWrite(user).block()).isEqualTo("ash");
-        assertThat(ScopedValue.where(LANGUAGE, "de").call(ofAsh::toFuture).join()).isEqualTo("ash");
+        assertThat(ScopedValue.where(LANGUAGE, "de").call(ofAsh::toFuture).join())
+                .isEqualTo("ash");
     }
 
     @Test
