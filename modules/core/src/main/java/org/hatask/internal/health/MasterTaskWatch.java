@@ -120,34 +120,22 @@ public final class MasterTaskWatch {
             return;
         }
         synchronized (this) {
-            switch (outcome) {
-                case Outcome.Succeeded _ -> {
-                    streaks.remove(task.name());
-                    timeouts.remove(task.name());
-                    streaks.values().forEach(streak -> streak.evidence = 0);
-                    lastSuccessAt = now;
+            // A pattern switch would first be linked here, before a new master sends its first response.
+            if (outcome instanceof Outcome.Succeeded) {
+                streaks.remove(task.name());
+                timeouts.remove(task.name());
+                streaks.values().forEach(streak -> streak.evidence = 0);
+                lastSuccessAt = now;
+            } else if (outcome instanceof Outcome.Failed failed && FailureStreak.isEvidence(failed)) {
+                streak(task).add(FailureStreak.describe(failed), false, false, now);
+                timeouts.remove(task.name());
+            } else if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
+                String how = FailureStreak.describeTimeouts(attempt.timeout());
+                streak(task).add(how, true, FailureStreak.ranWholeTimeout(attempt.timeout(), tookNanos), now);
+                if (!task.isStored()) {
+                    timeouts.computeIfAbsent(task.name(), name -> new Timeouts())
+                            .add(attempt, now);
                 }
-                case Outcome.Failed failed
-                when FailureStreak.isEvidence(failed) -> {
-                    streak(task).add(FailureStreak.describe(failed), false, false, now);
-                    timeouts.remove(task.name());
-                }
-                case Outcome.Unknown unknown
-                when unknown.timedOut() -> {
-                    String how = FailureStreak.describeTimeouts(attempt.timeout());
-                    streak(task).add(how, true, FailureStreak.ranWholeTimeout(attempt.timeout(), tookNanos), now);
-                    if (!task.isStored()) {
-                        timeouts.computeIfAbsent(task.name(), name -> new Timeouts())
-                                .add(attempt, now);
-                    }
-                }
-                case Outcome.Failed _,
-                        Outcome.Unknown _,
-                        Outcome.NotSent _,
-                        Outcome.Refused _,
-                        Outcome.Cancelled _,
-                        Outcome.Snoozed _,
-                        Outcome.Undecoded _ -> {}
             }
         }
     }

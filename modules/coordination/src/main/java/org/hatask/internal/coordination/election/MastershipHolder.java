@@ -285,24 +285,23 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         }
     }
 
+    /** Uses no pattern switch, whose first run would be linked during the takeover and delay it by about 50 ms. */
     private void onAttempt(AcquireResult attempt) {
-        if (!(attempt instanceof Acquired)) {
-            enter(attempt == NotAcquired.EMPTY_STORE ? ElectionPhase.UNPREPARED : ElectionPhase.WAITING);
-            if (resignCause != null) {
-                finishResigning();
-                return;
-            }
+        if (attempt instanceof Acquired acquired) {
+            lead(acquired.term(), acquired.master());
+            return;
         }
-        switch (attempt) {
-            case Acquired(var term, var master) -> lead(term, master);
-            case WriteDenied(var detail) -> {
-                reportRefusal("cannot become master", detail);
-                withdraw(ElectionPhase.REFUSED);
-                loop.schedule(store.sessionTimeout(), inThisState(this::reenterElection));
-            }
-            case NotAcquired.TRY_AGAIN -> tryAcquire();
-            case NotAcquired.CONDITION_FAILED -> enterElection();
-            case NotAcquired.NOT_NOW, NotAcquired.EMPTY_STORE -> {}
+        enter(attempt == NotAcquired.EMPTY_STORE ? ElectionPhase.UNPREPARED : ElectionPhase.WAITING);
+        if (resignCause != null) {
+            finishResigning();
+        } else if (attempt instanceof WriteDenied refusal) {
+            reportRefusal("cannot become master", refusal.detail());
+            withdraw(ElectionPhase.REFUSED);
+            loop.schedule(store.sessionTimeout(), inThisState(this::reenterElection));
+        } else if (attempt == NotAcquired.TRY_AGAIN) {
+            tryAcquire();
+        } else if (attempt == NotAcquired.CONDITION_FAILED) {
+            enterElection();
         }
     }
 
