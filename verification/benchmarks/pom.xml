@@ -12,26 +12,44 @@
   <name>HA Task: benchmarks</name>
 
   <properties>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-cloud.version>2026.0.1</spring-cloud.version>
+    <tomcat.version>11.0.30</tomcat.version>
+    <netty.version>4.2.22.Final</netty.version>
+
     <!-- The libraries that the benchmarks compare with. No published module depends on them. -->
-    <db-scheduler.version>16.7.1</db-scheduler.version>
-    <jobrunr.version>9.0.1</jobrunr.version>
+    <db-scheduler.version>16.12.0</db-scheduler.version>
+    <jobrunr.version>9.1.1</jobrunr.version>
     <quartz.version>2.5.2</quartz.version>
     <dbos.version>1.1.0-m6</dbos.version>
-    <dubbo.version>3.3.6</dubbo.version>
-    <grpc.version>1.85.1</grpc.version>
+    <dubbo.version>3.3.8</dubbo.version>
+    <grpc.version>1.86.0</grpc.version>
     <hazelcast.version>5.7.0</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jmh.version>1.37</jmh.version>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <!-- Spring Boot would give the transitive modules of gRPC an older version. -->
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-bom</artifactId>
+        <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>
-      <artifactId>ha-spring-boot-starter</artifactId>
+      <artifactId>ha-spring-boot4-starter</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -116,13 +134,11 @@
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
-      <version>${grpc.version}</version>
     </dependency>
     <!-- The transport that gRPC recommends. Its Netty and BoringSSL are relocated, so the other contenders cannot use them. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
-      <version>${grpc.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>

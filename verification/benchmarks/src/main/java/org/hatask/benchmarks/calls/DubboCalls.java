@@ -20,6 +20,9 @@ final class DubboCalls implements CallContender {
 
     private static final String PROBE = "readable on the wire";
 
+    /** 127.0.0.1 as one number. Dubbo replaces the usual form with the machine's address, which the certificate does not name. */
+    private static final String LOOPBACK = "2130706433";
+
     private final boolean usesTls;
 
     private DubboCalls(boolean usesTls) {
@@ -37,7 +40,7 @@ final class DubboCalls implements CallContender {
     @Override
     public AutoCloseable startServer(ProcessPosition position) {
         ProtocolConfig protocol = new ProtocolConfig("dubbo", position.port());
-        protocol.setHost("127.0.0.1");
+        protocol.setHost(LOOPBACK);
         if (usesTls) {
             protocol.setSslEnabled(true);
         }
@@ -85,7 +88,8 @@ final class DubboCalls implements CallContender {
     private static ReferenceConfig<WorkService> reference(List<Integer> ports) {
         ReferenceConfig<WorkService> reference = new ReferenceConfig<>();
         reference.setInterface(WorkService.class);
-        reference.setUrl(ports.stream().map(port -> "dubbo://127.0.0.1:" + port).collect(Collectors.joining(";")));
+        reference.setUrl(
+                ports.stream().map(port -> "dubbo://" + LOOPBACK + ":" + port).collect(Collectors.joining(";")));
         reference.setLoadbalance("roundrobin");
         reference.setTimeout(10_000);
         return reference;

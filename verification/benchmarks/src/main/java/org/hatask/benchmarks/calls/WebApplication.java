@@ -3,13 +3,11 @@ package org.hatask.benchmarks.calls;
 import java.util.List;
 import java.util.stream.Stream;
 import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.autoconfigure.hazelcast.HazelcastAutoConfiguration;
-import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
-import org.springframework.boot.autoconfigure.quartz.QuartzAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Starts a web application without the auto-configurations for libraries that only other benchmarks use. */
+/** Starts a web application without the auto-configuration of a data source. */
 public final class WebApplication {
 
     private WebApplication() {}
@@ -28,9 +26,7 @@ public final class WebApplication {
                                         "spring.application.name=benchmark",
                                         "spring.main.banner-mode=off",
                                         "spring.jmx.enabled=false",
-                                        "spring.autoconfigure.exclude=" + DataSourceAutoConfiguration.class.getName()
-                                                + "," + HazelcastAutoConfiguration.class.getName() + ","
-                                                + QuartzAutoConfiguration.class.getName(),
+                                        "spring.autoconfigure.exclude=" + DataSourceAutoConfiguration.class.getName(),
                                         "server.port=" + port,
                                         "server.address=127.0.0.1"),
                                 properties.stream())

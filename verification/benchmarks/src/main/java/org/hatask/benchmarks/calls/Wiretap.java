@@ -16,8 +16,8 @@ final class Wiretap implements AutoCloseable {
 
     Wiretap(int serverPort) {
         InetSocketAddress server = new InetSocketAddress(InetAddress.getLoopbackAddress(), serverPort);
-        // Listens on all addresses, because Dubbo replaces a loopback address with the machine's address.
-        proxy = new TcpProxy(new InetSocketAddress(0), server, connection -> new TcpProxy.Interceptor() {
+        InetSocketAddress own = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        proxy = new TcpProxy(own, server, connection -> new TcpProxy.Interceptor() {
             @Override
             public boolean intercept(TcpProxy.Direction direction, byte[] message) {
                 recorded.append(asText(message));

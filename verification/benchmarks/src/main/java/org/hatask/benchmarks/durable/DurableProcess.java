@@ -1,5 +1,6 @@
 package org.hatask.benchmarks.durable;
 
+import com.sun.management.ThreadMXBean;
 import com.zaxxer.hikari.HikariDataSource;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -14,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.management.ObjectName;
 import javax.sql.DataSource;
 import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.benchmarks.durable.DurableContender.Node;
@@ -116,12 +116,7 @@ public final class DurableProcess {
                 yield "";
             }
             case "allocated" ->
-                // An attribute, because the Java API of this counter starts with JDK 21.
-                ""
-                        + ManagementFactory.getPlatformMBeanServer()
-                                .getAttribute(
-                                        new ObjectName(ManagementFactory.THREAD_MXBEAN_NAME),
-                                        "TotalThreadAllocatedBytes");
+                "" + ManagementFactory.getPlatformMXBean(ThreadMXBean.class).getTotalThreadAllocatedBytes();
             case "trickle" -> trickle(Integer.parseInt(command[1]), Integer.parseInt(command[2]));
             case "await" -> {
                 log.awaitStarts();

@@ -1,11 +1,11 @@
 package org.hatask.benchmarks.fleet;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import tools.jackson.databind.ObjectMapper;
 
 /** The webhook of the nodes, which accepts and records every message. It listens on all addresses of the router's namespace. */
 final class Chat implements AutoCloseable {
@@ -25,7 +25,7 @@ final class Chat implements AutoCloseable {
 
     Chat() throws IOException {
         server.createContext("/", exchange -> {
-            String text = JSON.readTree(exchange.getRequestBody()).path("text").asText();
+            String text = JSON.readTree(exchange.getRequestBody()).path("text").asString();
             messages.add(new Message(System.nanoTime(), text));
             exchange.sendResponseHeaders(204, -1);
             exchange.close();

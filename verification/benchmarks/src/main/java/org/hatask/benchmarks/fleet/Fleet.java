@@ -1,6 +1,5 @@
 package org.hatask.benchmarks.fleet;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,6 +12,7 @@ import org.hatask.support.process.JavaProcess;
 import org.springframework.http.client.SimpleClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestClientException;
+import tools.jackson.databind.JsonNode;
 
 /** The nodes of one cluster, which are dealt to the zones in turn, and the faults of their network. Not thread-safe. */
 final class Fleet implements AutoCloseable {
@@ -62,7 +62,7 @@ final class Fleet implements AutoCloseable {
                 read("members")
                         .path("members")
                         .forEach(
-                                member -> health.add(member.at("/health/status").asText()));
+                                member -> health.add(member.at("/health/status").asString()));
             } catch (RestClientException e) {
                 return List.of();
             }
@@ -149,7 +149,7 @@ final class Fleet implements AutoCloseable {
 
     /** Returns the zones, starting with that of the master. */
     List<Zone> zonesFromMaster() {
-        String id = members.get(0).read("master").path("id").asText();
+        String id = members.get(0).read("master").path("id").asString();
         Member master = members.stream()
                 .filter(member -> member.id().equals(id))
                 .findFirst()

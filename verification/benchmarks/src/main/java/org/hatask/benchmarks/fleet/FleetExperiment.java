@@ -1,6 +1,5 @@
 package org.hatask.benchmarks.fleet;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -29,6 +28,7 @@ import org.hatask.support.Polling;
 import org.hatask.support.net.NetworkNamespace;
 import org.hatask.support.process.JavaProcess;
 import org.hatask.support.zookeeper.ZooKeeperProcess;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Plays the scenarios on one fleet for each setup, and prints the tables. Runs in a process of its own, because only a process in the

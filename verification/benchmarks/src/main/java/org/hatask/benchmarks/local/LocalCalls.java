@@ -1,7 +1,5 @@
 package org.hatask.benchmarks.local;
 
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -24,15 +22,15 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.boot.autoconfigure.hazelcast.HazelcastAutoConfiguration;
-import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
-import org.springframework.boot.autoconfigure.quartz.QuartzAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 import org.springframework.util.FileSystemUtils;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * JMH benchmarks that compare local task calls with plain proxied calls. One benchmark also copies its argument and result. The
@@ -119,9 +117,7 @@ public class LocalCalls {
                         "spring.application.name=benchmark",
                         "spring.main.banner-mode=off",
                         "spring.jmx.enabled=false",
-                        "spring.autoconfigure.exclude=" + DataSourceAutoConfiguration.class.getName() + ","
-                                + HazelcastAutoConfiguration.class.getName() + ","
-                                + QuartzAutoConfiguration.class.getName(),
+                        "spring.autoconfigure.exclude=" + DataSourceAutoConfiguration.class.getName(),
                         "server.port=0",
                         "server.address=127.0.0.1",
                         "ha.node.id=benchmark",

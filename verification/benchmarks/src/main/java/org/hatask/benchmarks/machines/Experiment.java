@@ -1,6 +1,5 @@
 package org.hatask.benchmarks.machines;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -27,6 +26,7 @@ import org.hatask.support.Polling;
 import org.hatask.support.net.NetworkNamespace;
 import org.hatask.support.process.JavaProcess;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Plays faults on one cluster, one after the other, while two machines get requests. Runs in a process of its own, because only a

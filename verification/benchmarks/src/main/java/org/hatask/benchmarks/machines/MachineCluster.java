@@ -1,6 +1,5 @@
 package org.hatask.benchmarks.machines;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,6 +11,7 @@ import java.util.stream.Collectors;
 import org.hatask.benchmarks.machines.Fault.Victim;
 import org.hatask.support.Polling;
 import org.hatask.support.net.NetworkNamespace;
+import tools.jackson.databind.JsonNode;
 
 /** Three machines, on which this class arranges the roles that a fault needs. Closing the router stops the machines. */
 final class MachineCluster {
@@ -116,7 +116,7 @@ final class MachineCluster {
     private static List<String> healthOfMembers(TestMachine observer) {
         List<String> health = new ArrayList<>();
         for (JsonNode member : observer.read("members").path("members")) {
-            health.add(member.at("/health/status").asText());
+            health.add(member.at("/health/status").asString());
         }
         return health;
     }
@@ -134,7 +134,7 @@ final class MachineCluster {
     }
 
     private static String masterId(TestMachine observer) {
-        return observer.read("master").path("id").asText();
+        return observer.read("master").path("id").asString();
     }
 
     long epoch() {

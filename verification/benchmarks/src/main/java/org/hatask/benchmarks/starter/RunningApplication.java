@@ -18,8 +18,6 @@ final class RunningApplication implements AutoCloseable {
     private static final Pattern PORT = Pattern.compile("Tomcat started on port (\\d+)");
     private static final Pattern STARTED = Pattern.compile("Started \\w+ in ([\\d.]+) seconds");
     private static final Pattern BEANS = Pattern.compile("Beans: (\\d+)");
-    private static final Pattern HEAP = Pattern.compile("heap\\s+total \\d+K, used (\\d+)K");
-    private static final Pattern METASPACE = Pattern.compile("Metaspace\\s+used (\\d+)K");
     private static final Pattern COUNTER = Pattern.compile("(?m)^([\\w.]+)=(\\d+)$");
 
     private final JavaProcess process;
@@ -50,15 +48,14 @@ final class RunningApplication implements AutoCloseable {
         Thread.sleep(settle.toMillis());
         jcmd("GC.run");
         jcmd("GC.run");
-        String memory = jcmd("GC.heap_info");
         String counters = jcmd("PerfCounter.print");
         return new double[] {
             startedSeconds * 1000,
             TimeUnit.NANOSECONDS.toMillis(answered),
-            find(memory, HEAP),
-            find(memory, METASPACE),
-            counter(counters, "java.threads.live"),
-            counter(counters, "java.cls.loadedClasses") + counter(counters, "java.cls.sharedLoadedClasses"),
+            sum(counters, "sun.gc.generation.*.space.*.used") / 1024,
+            sum(counters, "sun.gc.metaspace.used") / 1024,
+            sum(counters, "java.threads.live"),
+            sum(counters, "java.cls.(loaded|sharedLoaded)Classes"),
             beans,
             cpu.toMillis()
         };
@@ -86,20 +83,13 @@ final class RunningApplication implements AutoCloseable {
         return answer;
     }
 
-    private static double find(String text, Pattern pattern) {
-        Matcher matcher = pattern.matcher(text);
-        if (!matcher.find()) {
-            throw new IllegalStateException("'" + pattern + "' is not in: " + text);
-        }
-        return Double.parseDouble(matcher.group(1));
-    }
-
-    private static double counter(String counters, String name) {
+    /** Adds the performance counters whose names match the pattern. */
+    private static double sum(String counters, String name) {
         return COUNTER.matcher(counters)
                 .results()
-                .filter(found -> found.group(1).equals(name))
+                .filter(found -> found.group(1).matches(name))
                 .mapToDouble(found -> Double.parseDouble(found.group(2)))
-                .findFirst()
+                .reduce(Double::sum)
                 .orElseThrow(() -> new IllegalStateException("There is no " + name + " among: " + counters));
     }
 

@@ -14,6 +14,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.concurrent.Callable;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.hatask.benchmarks.JavaOptions;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Option;
 /**
  * Compares a web application that has Actuator, PostgreSQL and AspectJ with the same application plus the starter. The node uses
  * that database for coordination and tasks, and excludes ZooKeeper. Each start is a new process with the class path of such an
- * application.
+ * application. The application with the starter also runs with class data sharing (CDS) and with the JDK's AOT cache.
  */
 @Command(
         name = "starter",
@@ -50,17 +52,31 @@ public final class StarterBenchmark implements Callable<Integer> {
     private static final String STARTER = "with the starter";
     private static final String BASELINE = "with the baseline";
 
+    /** With the options below, a start fails if the JVM cannot use the file. */
+    private static final List<Cache> CACHES = List.of(
+            new Cache(
+                    "with the starter and CDS",
+                    List.of("-XX:ArchiveClassesAtExit=%s.jsa"),
+                    List.of("-XX:SharedArchiveFile=%s.jsa", "-Xshare:on")),
+            new Cache(
+                    "with the starter and the AOT cache",
+                    List.of("-XX:AOTCacheOutput=%s.aot", "-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTAdapterCaching"),
+                    List.of("-XX:AOTCache=%s.aot", "-XX:AOTMode=on")));
+
+    /** The JVM options that write a cache in a training run, and those that use it. {@code %s} is the start of its path. */
+    private record Cache(String name, List<String> training, List<String> use) {}
+
     /** Matches the start of the names of the libraries that both applications have. */
-    private static final Pattern PLAIN_LIBRARIES = Pattern.compile(
-            "spring-(aop|beans|context-\\d|core|expression|jcl|jdbc|tx|web|boot-(\\d|actuator|autoconfigure))"
-                    + "|tomcat|jackson-.*-2\\.|jakarta.annotation|logback|log4j|slf4j|jul-to|snakeyaml"
-                    + "|micrometer|HdrHistogram|LatencyUtils|HikariCP|postgresql|aspectjweaver");
+    private static final Pattern PLAIN_LIBRARIES =
+            Pattern.compile("spring-(aop|beans|context-\\d|core|expression|jdbc|tx|web|boot-(?!jarmode|starter|.*test))"
+                    + "|tomcat|jackson|jspecify|commons-logging|jakarta.annotation|logback|log4j|slf4j|jul-to|snakeyaml"
+                    + "|micrometer|HdrHistogram|HikariCP|postgresql|aspectjweaver");
 
     /** Matches the start of the names of the libraries that the starter adds. */
     private static final Pattern STARTER_LIBRARIES =
-            Pattern.compile("ha-(?!zookeeper|benchmarks)|jspecify|resilience4j|reactor-core|reactive-streams"
-                    + "|netty-(buffer|codec|common|handler|resolver|transport(-native-unix-common)?)-\\d"
-                    + "|reactor-extra|spring-security-crypto|spring-cloud-(commons|context|loadbalancer)");
+            Pattern.compile("ha-(?!zookeeper|benchmarks)|resilience4j|reactor-core|reactive-streams"
+                    + "|netty-(buffer|codec-base|common|handler|resolver|transport(-native-unix-common)?)-\\d"
+                    + "|spring-security-crypto|spring-cloud-(commons|context|loadbalancer)");
 
     @Option(
             names = "--rounds",
@@ -86,9 +102,11 @@ public final class StarterBenchmark implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Path classes = Files.createTempDirectory("ha-benchmark-classes-");
-        extract(classes, PlainApplication.class, "PlainApplication$Greeter");
-        extract(classes, TaskApplication.class, "TaskApplication$Greeter", "TaskApplication$GreetingService");
+        Path classes = Files.createTempDirectory("ha-benchmark-classes-").resolve("application.jar");
+        try (JarOutputStream jar = new JarOutputStream(Files.newOutputStream(classes))) {
+            copy(jar, PlainApplication.class, "PlainApplication$Greeter");
+            copy(jar, TaskApplication.class, "TaskApplication$Greeter", "TaskApplication$GreetingService");
+        }
         Map<String, List<Path>> starters = new LinkedHashMap<>();
         starters.put(STARTER, libraries(STARTER_LIBRARIES));
         if (baseline != null) {
@@ -105,18 +123,24 @@ public final class StarterBenchmark implements Callable<Integer> {
                     urls.put(name, database.getJdbcUrl());
                 }
             }
+            for (Cache cache : CACHES) {
+                train(node(urls.get(STARTER), classes, starters.get(STARTER), 0)
+                        .options(withPath(cache.training(), classes))
+                        .logFile(classes.resolveSibling("training.log")));
+            }
             for (int round = 0; round <= number; round++) {
                 if (round > 0) {
                     measure(round, PLAIN, command(PlainApplication.class, server.url(), classes, List.of()));
                 }
                 for (String name : starters.keySet()) {
+                    measure(round, name, node(urls.get(name), classes, starters.get(name), round));
+                }
+                for (Cache cache : CACHES) {
                     measure(
                             round,
-                            name,
-                            command(TaskApplication.class, urls.get(name), classes, starters.get(name))
-                                    .arguments(
-                                            "--ha.coordination.type=jdbc",
-                                            "--ha.jdbc.initialize-schema=" + (round == 0 ? "always" : "embedded")));
+                            cache.name(),
+                            node(urls.get(STARTER), classes, starters.get(STARTER), round)
+                                    .options(withPath(cache.use(), classes)));
                 }
             }
         }
@@ -146,17 +170,39 @@ public final class StarterBenchmark implements Callable<Integer> {
         }
     }
 
-    /** Copies the classes out of the benchmark jar, because that jar's manifest adds all libraries to the class path. */
-    private static void extract(Path directory, Class<?> main, String... nested) throws IOException {
-        Path target =
-                Files.createDirectories(directory.resolve(main.getPackageName().replace('.', '/')));
+    private static void train(JavaProcess.Builder command) {
+        try (JavaProcess training =
+                command.options("-Dspring.context.exit=onRefresh").start()) {
+            if (training.awaitExit(Duration.ofMinutes(5)) != 0) {
+                throw new IllegalStateException("The training run has failed:\n" + training.logTail());
+            }
+        }
+    }
+
+    private static List<String> withPath(List<String> options, Path file) {
+        return options.stream().map(option -> option.formatted(file)).toList();
+    }
+
+    /**
+     * Copies the classes out of the benchmark jar, because that jar's manifest adds all libraries to the class path. The target is a
+     * jar, because the caches do not support directories.
+     */
+    private static void copy(JarOutputStream jar, Class<?> main, String... nested) throws IOException {
         List<String> names = new ArrayList<>(List.of(nested));
         names.add(main.getSimpleName());
         for (String name : names) {
             try (InputStream bytes = main.getResourceAsStream(name + ".class")) {
-                Files.write(target.resolve(name + ".class"), bytes.readAllBytes());
+                jar.putNextEntry(new JarEntry(main.getPackageName().replace('.', '/') + "/" + name + ".class"));
+                bytes.transferTo(jar);
             }
         }
+    }
+
+    private JavaProcess.Builder node(String url, Path classes, List<Path> starter, int round) throws IOException {
+        return command(TaskApplication.class, url, classes, starter)
+                .arguments(
+                        "--ha.coordination.type=jdbc",
+                        "--ha.jdbc.initialize-schema=" + (round == 0 ? "always" : "embedded"));
     }
 
     private JavaProcess.Builder command(Class<?> main, String url, Path classes, List<Path> added) throws IOException {

@@ -110,7 +110,7 @@ public final class WebBenchmark implements AutoCloseable {
                 WebBenchmark benchmark = new WebBenchmark(javaOptions, database.url(), zooKeeper.getConnectString())) {
             for (String scenario : scenarios) {
                 if (scenario.equals("long") && !javaOptions.contains(VIRTUAL_THREADS)) {
-                    System.out.println("  Skipping long, which needs JDK 21 and --java-options=" + VIRTUAL_THREADS);
+                    System.out.println("  Skipping long, which needs --java-options=" + VIRTUAL_THREADS);
                     continue;
                 }
                 benchmark.growTo(scenario.equals("master") ? 3 : 2, options.warmUpSeconds);
