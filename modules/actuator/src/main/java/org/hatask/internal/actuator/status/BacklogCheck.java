@@ -67,7 +67,8 @@ final class BacklogCheck implements Check {
                     + (error == null ? "" : ". The last error of the first task is: " + quote(error));
             String remedy = switch (tasks.cause()) {
                 case NO_NODE -> "Start or resume a node that has the task and its role";
-                case OVERDUE_SLOTS -> "Take a thread dump, and end the wait of these attempts or restart their node";
+                case OVERDUE_SLOTS ->
+                    "Take a thread dump with jcmd Thread.dump_to_file, and end the attempts' wait or restart their node";
                 case UNKNOWN -> CHECK_LOGS;
             };
             boolean lacksOnlyANode = tasks.cause() == Standstill.Cause.NO_NODE && failure == null;

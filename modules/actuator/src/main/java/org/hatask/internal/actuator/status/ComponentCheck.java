@@ -51,7 +51,7 @@ final class ComponentCheck implements Check {
                         node,
                         "has not stopped component " + state.name() + " in time, so the component may still be working",
                         state.since(),
-                        "Take a thread dump, then restart the process"));
+                        "Take a thread dump with jcmd Thread.dump_to_file, then restart the process"));
             } else if (state.problem() != null && (isDown || node.equals(component.node()))) {
                 // A component that fails repeatedly keeps its problem during the short runs in between.
                 // The time of a running component is that of its start, and not that of its problem.

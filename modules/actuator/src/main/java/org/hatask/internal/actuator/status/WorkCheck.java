@@ -45,8 +45,8 @@ final class WorkCheck implements Check {
                         task.node(),
                         "is master, and its task " + task.task() + " " + quote(task.how()),
                         null,
-                        "Check the node's log or take a thread dump. Promote another node if the cause is on this node;"
-                                + " set slowAfter if a long duration is normal")
+                        "Check the node's log, or take a thread dump with jcmd Thread.dump_to_file. Promote another node"
+                                + " if the cause is on this node; set slowAfter if a long duration is normal")
                 .about(Subject.ofTask(task.task(), null))
                 .blocking(Set.of(task.category()));
     }
@@ -75,8 +75,8 @@ final class WorkCheck implements Check {
                         null,
                         StringUtils.capitalize(quote(account.describe())) + nodes + age(List.of(account)),
                         null,
-                        "Look up the exception in the logs or at the caller, or take a thread dump if the calls hang."
-                                + " Check the latest release and the services that the task uses")
+                        "Look up the exception in the logs or at the caller. If the calls hang, take a thread dump with"
+                                + " jcmd Thread.dump_to_file. Check the latest release and the services that the task uses")
                 .about(Subject.ofTask(account.owner().task(), null));
     }
 
