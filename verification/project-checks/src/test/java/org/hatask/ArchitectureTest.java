@@ -9,6 +9,8 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -23,6 +25,8 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.regex.Pattern;
@@ -305,6 +309,32 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat()
             .haveNameMatching("java\\.util\\.concurrent\\.(Executors|.*ExecutorService|.*PoolExecutor|ForkJoinPool)");
+
+    /** The application can occupy all threads of the common pool, for example with a parallel stream. */
+    @ArchTest
+    static final ArchRule noClassUsesTheCommonPool = noClasses()
+            .should()
+            .accessTargetWhere(describe("runs work in the common pool", ArchitectureTest::usesCommonPool));
+
+    private static boolean usesCommonPool(JavaAccess<?> access) {
+        if (!(access.getTarget() instanceof CodeUnitAccessTarget method)) {
+            return false;
+        }
+        if (access.getOrigin().getName().equals(method.getName())
+                && access.getOriginOwner().isAssignableTo(CompletionStage.class)) {
+            return false; // A future of HA Task only passes on the application's call.
+        }
+        JavaClass owner = method.getOwner();
+        String name = method.getName();
+        if (owner.isAssignableTo(CompletionStage.class)) {
+            boolean hasExecutor =
+                    method.getRawParameterTypes().stream().anyMatch(type -> type.isEquivalentTo(Executor.class));
+            return name.matches("orTimeout|completeOnTimeout|delayedExecutor|defaultExecutor")
+                    || (name.endsWith("Async") && !hasExecutor);
+        }
+        return owner.getPackageName().startsWith("java.")
+                && name.matches("commonPool|fork|onExit|parallel.*");
+    }
 
     @ArchTest
     static final ArchRule noClassSleeps = noClasses().should().callMethod(Thread.class, "sleep", long.class);
