@@ -26,7 +26,7 @@ updates:
       - dependency-name: org.springframework*
       - dependency-name: org.apache.tomcat*
       - dependency-name: io.netty:*
-      # Stays on the minor version that Spring Boot uses.
+      # Stays on the minor version that Spring Boot uses. Raise that of our own copy, in modules/pom.xml, by hand.
       - dependency-name: "*.jackson:jackson-bom"
         update-types: [version-update:semver-major, version-update:semver-minor]
       # Stays on the minor version that Curator is built with.

@@ -31,6 +31,8 @@
   </modules>
 
   <properties>
+    <!-- The version of our own copy. The applications of the tests keep the version that the parent POM sets. -->
+    <jackson-3-bom.version>3.3.1</jackson-3-bom.version>
     <!-- Modules that import Jackson set this to "package". See docs/development/decisions/values.md. -->
     <relocation.phase>none</relocation.phase>
     <relocation.subpackage/>
@@ -78,9 +80,14 @@
           <createDependencyReducedPom>false</createDependencyReducedPom>
           <relocations>
             <relocation>
-              <pattern>com.fasterxml.jackson${relocation.subpackage}</pattern>
+              <pattern>tools.jackson${relocation.subpackage}</pattern>
               <!-- Outside of org.hatask, so that the codec treats these classes as a library. -->
               <shadedPattern>shaded.hatask.jackson${relocation.subpackage}</shadedPattern>
+            </relocation>
+            <!-- Jackson 3 shares the annotations with Jackson 2. -->
+            <relocation>
+              <pattern>com.fasterxml.jackson.annotation</pattern>
+              <shadedPattern>shaded.hatask.jackson.annotation</shadedPattern>
             </relocation>
           </relocations>
         </configuration>

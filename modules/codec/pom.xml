@@ -43,7 +43,7 @@
     </dependency>
     <!-- Only for the plain classes. The jar uses the copy in ha-jackson. -->
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
       <optional>true</optional>
     </dependency>

@@ -104,7 +104,7 @@
     </dependency>
     <!-- Only for the plain classes. The jar uses the copy in ha-jackson. -->
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <optional>true</optional>
     </dependency>

@@ -40,13 +40,8 @@
     </dependency>
     <!-- Only for the plain classes. The jar uses the copy in ha-jackson. -->
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.datatype</groupId>
-      <artifactId>jackson-datatype-jsr310</artifactId>
       <optional>true</optional>
     </dependency>
   </dependencies>

@@ -10,7 +10,7 @@
 
   <artifactId>ha-jackson</artifactId>
   <name>HA Task: Jackson</name>
-  <description>A copy of Jackson 2 in the package shaded.hatask.jackson, where other libraries do not find it</description>
+  <description>A copy of Jackson 3 in the package shaded.hatask.jackson, where other libraries do not find it</description>
 
   <properties>
     <module.name>org.hatask.jackson</module.name>
@@ -19,13 +19,8 @@
   <!-- Optional, so that the original jars do not reach other modules. -->
   <dependencies>
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.datatype</groupId>
-      <artifactId>jackson-datatype-jsr310</artifactId>
       <optional>true</optional>
     </dependency>
   </dependencies>

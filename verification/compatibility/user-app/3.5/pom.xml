@@ -129,6 +129,7 @@
                     <exclude>org.apache.curator:*:(,5.9.0)</exclude>
                     <exclude>io.netty:netty-handler:(,4.1.142.Final)</exclude>
                     <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.10)</exclude>
+                    <exclude>tools.jackson.core:*</exclude>
                   </excludes>
                 </bannedDependencies>
               </rules>

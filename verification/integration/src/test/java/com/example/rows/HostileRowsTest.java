@@ -124,10 +124,8 @@ class HostileRowsTest {
     @Test
     void aRowThatNamesAForeignClassIsUnreadable() {
         String opener = error("{'.type':'org.apache.catalina.connector.ClientAbortException','.with':['m']}");
-        // Only Spring Boot 4 has Jackson 3.
-        String jackson = ClassUtils.isPresent("tools.jackson.databind.JsonNode", null) ? "tools" : "com.fasterxml";
-        String tree = "{'.type':'" + jackson
-                + ".jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
+        String tree =
+                "{'.type':'tools.jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
 
         assertUnreadable(
                 "[{'.type':'org.apache.tomcat.util.descriptor.web.ErrorPage'}]", "neither in the task's signature");

@@ -1,6 +1,5 @@
 package org.hatask.internal.codec;
 
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.util.Map;
@@ -9,6 +8,7 @@ import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
+import tools.jackson.core.JsonToken;
 
 /**
  * Serializes an array as a JSON array. A byte array is written as a JSON array that contains one Base64 string. A long {@code double[]} or

@@ -1,11 +1,11 @@
 package org.hatask.internal.codec;
 
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import org.hatask.internal.codec.format.Shape;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
+import tools.jackson.core.JsonToken;
 
 /** Serializes an enum constant by its name. */
 final class EnumShape extends Shape {
@@ -23,7 +23,7 @@ final class EnumShape extends Shape {
     @SuppressWarnings("unchecked") // The enum class is only available at run time.
     public Object read(StateReader in, int number) throws IOException {
         String name =
-                in.json().currentToken() == JsonToken.VALUE_STRING ? in.json().getText() : "";
+                in.json().currentToken() == JsonToken.VALUE_STRING ? in.json().getString() : "";
         try {
             return Enum.valueOf(type().asSubclass(Enum.class), name);
         } catch (IllegalArgumentException e) {

@@ -43,7 +43,7 @@ final class EventSource {
         Object source = event.getSource();
         if (source != null) {
             boolean copied = !out.isBean(source) && isValue(source.getClass());
-            out.json().writeFieldName(MEMBER);
+            out.json().writeName(MEMBER);
             try {
                 out.writeField(
                         eventClass,

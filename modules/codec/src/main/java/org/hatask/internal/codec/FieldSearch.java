@@ -1,21 +1,18 @@
 package org.hatask.internal.codec;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.IOException;
 import java.util.BitSet;
 import org.hatask.internal.codec.format.PackedNumbers;
 import org.hatask.internal.codec.format.StateWriter;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
 
 /**
  * Searches the output of {@link StateWriter} for a parameter, a field or a map entry with one value, at any depth. Like {@link PlainJson},
  * this class reads the untrusted input token by token.
  */
 public final class FieldSearch {
-
-    /** The parser's default limit on the nesting also limits the recursion of this class. */
-    private static final JsonFactory JSON = new JsonFactory();
 
     private final JsonParser json;
     private final String name;
@@ -40,21 +37,21 @@ public final class FieldSearch {
      * @param value the whole text of a string, a number or a literal, in upper or lower case
      */
     public static boolean matches(String stored, String name, String value) {
-        try (JsonParser json = JSON.createParser(stored)) {
+        try (JsonParser json = PlainJson.JSON.createParser(ObjectReadContext.empty(), stored)) {
             FieldSearch search = new FieldSearch(json, name, value);
             if (json.nextToken() != null) {
                 search.readValue();
             }
             return search.isFound;
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             return false;
         }
     }
 
     /** Reads the current value, and returns whether that is the wanted value or a container with that value. */
-    private boolean readValue() throws IOException {
+    private boolean readValue() {
         if (json.currentToken().isScalarValue()) {
-            return value.equalsIgnoreCase(json.getText());
+            return value.equalsIgnoreCase(json.getString());
         }
         int number = structureCount++;
         boolean hasValue = json.hasToken(JsonToken.START_ARRAY) ? readItems() : readFields();
@@ -63,11 +60,11 @@ public final class FieldSearch {
     }
 
     /** A map is stored like a list of alternating keys and values, so each string counts as the name of the next item. */
-    private boolean readItems() throws IOException {
+    private boolean readItems() {
         boolean hasValue = false;
         boolean followsName = false;
         while (!json.nextValue().isStructEnd()) {
-            boolean isName = json.hasToken(JsonToken.VALUE_STRING) && name.equalsIgnoreCase(json.getText());
+            boolean isName = json.hasToken(JsonToken.VALUE_STRING) && name.equalsIgnoreCase(json.getString());
             if (readValue()) {
                 hasValue = true;
                 isFound |= followsName;
@@ -81,7 +78,7 @@ public final class FieldSearch {
      * Looks for the wanted field in an object. Returns whether the wanted value is all that the object holds, as in
      * {@code OrderId(long id)}, or whether the object refers to a container with that value.
      */
-    private boolean readFields() throws IOException {
+    private boolean readFields() {
         boolean hasValue = false;
         boolean hasOtherValue = false;
         while (!json.nextValue().isStructEnd()) {

@@ -105,7 +105,7 @@ final class ObjectShape extends Shape {
         }
         if (inheritedContainer != null) {
             out.requestTrialRead();
-            out.json().writeFieldName(ITEMS);
+            out.json().writeName(ITEMS);
             inheritedContainer.write(out, value);
         }
         if (eventSource != null) {

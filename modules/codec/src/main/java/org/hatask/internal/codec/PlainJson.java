@@ -1,9 +1,5 @@
 package org.hatask.internal.codec;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -21,6 +17,13 @@ import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.jdk.JdkContainers;
 import org.hatask.internal.codec.jdk.JdkType;
 import org.hatask.internal.codec.jdk.JdkTypes;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.io.JsonStringEncoder;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Formats and searches the output of {@link StateWriter} for people. The formatted text is one line of JSON without type names. A map is
@@ -31,8 +34,11 @@ import org.hatask.internal.codec.jdk.JdkTypes;
  */
 public final class PlainJson {
 
-    /** The parser's default limit on the nesting also limits the recursion of this class. */
-    private static final JsonFactory JSON = new JsonFactory();
+    /** The limit on the nesting also limits the recursion of this class and of {@link FieldSearch}. */
+    static final JsonFactory JSON = JsonFactory.builderWithJackson2Defaults()
+            .streamReadConstraints(
+                    StreamReadConstraints.builder().maxNestingDepth(1000).build())
+            .build();
 
     /** A value without a type name. */
     private static final String UNTYPED = "";
@@ -72,12 +78,12 @@ public final class PlainJson {
     }
 
     private static String format(String stored, int length, String typeName) {
-        try (JsonParser json = JSON.createParser(stored)) {
+        try (JsonParser json = JSON.createParser(ObjectReadContext.empty(), stored)) {
             PlainJson plain = new PlainJson(json, length);
             json.nextToken();
             plain.appendValue(typeName);
             return plain.text.toString();
-        } catch (IOException e) {
+        } catch (IOException | JacksonException e) {
             return stored;
         }
     }
@@ -87,18 +93,21 @@ public final class PlainJson {
      * input is corrupt.
      */
     public static boolean anyValueMatches(String stored, Predicate<String> test) {
-        try (JsonParser json = JSON.createParser(stored)) {
+        try (JsonParser json = JSON.createParser(ObjectReadContext.empty(), stored)) {
             for (JsonToken token = json.nextValue(); token != null; token = json.nextValue()) {
                 String name = json.currentName();
                 boolean isMarker = StateWriter.TYPE.equals(name)
                         || StateWriter.REFERENCE.equals(name)
                         || PackedNumbers.isMember(name);
-                if (token.isScalarValue() && token != JsonToken.VALUE_NULL && !isMarker && test.test(json.getText())) {
+                if (token.isScalarValue()
+                        && token != JsonToken.VALUE_NULL
+                        && !isMarker
+                        && test.test(json.getString())) {
                     return true;
                 }
             }
             return false;
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             return false;
         }
     }
@@ -114,9 +123,9 @@ public final class PlainJson {
             }
             structures.put(number, new Range(start, text.length()));
         } else if (json.hasToken(JsonToken.VALUE_STRING)) {
-            appendQuoted(json.getText());
+            appendQuoted(json.getString());
         } else {
-            text.append(json.getText());
+            text.append(json.getString());
         }
     }
 
@@ -142,7 +151,7 @@ public final class PlainJson {
             lastItemStart = text.length();
             text.append(index == 0 ? "" : isMap && index % 2 == 1 ? ": " : ", ");
             if (isMap && index % 2 == 0 && json.currentToken().isScalarValue()) {
-                appendQuoted(json.getText());
+                appendQuoted(json.getString());
             } else {
                 appendValue(UNTYPED);
             }
@@ -187,7 +196,7 @@ public final class PlainJson {
     }
 
     /** Moves to the next value of the current structure. Returns false at the end of the structure, or if the text is long enough. */
-    private boolean nextItem() throws IOException {
+    private boolean nextItem() {
         return text.length() <= length && !json.nextValue().isStructEnd();
     }
 

@@ -1,7 +1,5 @@
 package org.hatask.internal.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -24,6 +22,8 @@ import org.hatask.internal.codec.format.ValuePosition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Serializes a generated message of protobuf, or its builder, in protobuf's own bytes. The Java fields are unfit,
@@ -121,10 +121,10 @@ final class ProtobufShape extends Shape {
                 && !call(parse, parser(), bytes).equals(message)) {
             throw new ValueCodecException("is a " + name() + " with extensions; pass its toByteArray()");
         }
-        out.json().writeFieldName(BYTES);
+        out.json().writeName(BYTES);
         out.writeValue(bytesPosition, bytes);
         if (unknown != 0) {
-            out.json().writeNumberField(UNKNOWN, unknown);
+            out.json().writeNumberProperty(UNKNOWN, unknown);
         }
     }
 
@@ -139,7 +139,7 @@ final class ProtobufShape extends Shape {
             throw in.typeMismatch(name());
         }
         int unknownToWriter = 0;
-        if (UNKNOWN.equals(json.nextFieldName())) {
+        if (UNKNOWN.equals(json.nextName())) {
             unknownToWriter = json.nextIntValue(0);
             json.nextToken();
         }

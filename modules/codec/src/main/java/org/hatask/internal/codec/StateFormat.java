@@ -1,17 +1,5 @@
 package org.hatask.internal.codec;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerationException;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.core.StreamWriteConstraints;
-import com.fasterxml.jackson.core.StreamWriteFeature;
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
@@ -49,6 +37,17 @@ import org.hatask.internal.codec.jdk.JdkValues;
 import org.hatask.internal.codec.jdk.ScalarShape;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.log.LogAccessor;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.ByteArrayBuilder;
 
 /**
  * Serializes the arguments, results and exceptions of tasks, for other nodes and for the task store. Values are written
@@ -132,9 +131,9 @@ public final class StateFormat {
     }
 
     private static JsonFactory createFactory(int maxStringLength) {
-        return JsonFactory.builder()
+        // USE_FAST_DOUBLE_WRITER must stay off, because it prints other digits for the smallest numbers.
+        return JsonFactory.builderWithJackson2Defaults()
                 .enable(StreamReadFeature.USE_FAST_DOUBLE_PARSER)
-                .enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER)
                 .streamReadConstraints(StreamReadConstraints.builder()
                         .maxNestingDepth(StateReader.MAX_DEPTH)
                         .maxNumberLength(JdkValues.MAX_DIGITS)
@@ -339,7 +338,7 @@ public final class StateFormat {
             while (true) {
                 Output output;
                 try {
-                    output = write(values, plan, substitute, false);
+                    output = write(values, plan, substitute);
                 } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
                     ValueCodecException problem = translate(e);
                     if (plan.omit(problem)) {
@@ -377,17 +376,13 @@ public final class StateFormat {
         }
 
         private Output write(
-                @Nullable Object[] values,
-                ExceptionWritePlan plan,
-                @Nullable UnaryOperator<Object> substitute,
-                boolean escapeNonAscii)
+                @Nullable Object[] values, ExceptionWritePlan plan, @Nullable UnaryOperator<Object> substitute)
                 throws IOException {
             ByteArrayBuilder bytes = new ByteArrayBuilder(256);
             RawArrays.Output rawArrays = new RawArrays.Output(allowsRawArrays);
             BooleanSupplier isTooLong = () -> bytes.size() + rawArrays.length() > maxLength;
             StateWriter writer;
-            try (JsonGenerator json = factory.createGenerator(bytes)) {
-                json.configure(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature(), escapeNonAscii);
+            try (JsonGenerator json = factory.createGenerator(ObjectWriteContext.empty(), bytes)) {
                 writer = new StateWriter(json, rawArrays, isTooLong, allowed, isBean, plan, substitute);
                 boolean areNamed = layout instanceof Layout.Parameters parameters && parameters.areNamed();
                 if (areNamed) {
@@ -397,7 +392,7 @@ public final class StateFormat {
                 }
                 for (int i = 0; i < positions.length; i++) {
                     if (areNamed) {
-                        json.writeFieldName(names[i]);
+                        json.writeName(names[i]);
                     }
                     try {
                         writer.writeTopLevel(positions[i], values[i]);
@@ -406,12 +401,6 @@ public final class StateFormat {
                     }
                 }
                 // Closing the generator ends the array or object.
-            } catch (JsonGenerationException unpairedSurrogate) {
-                if (escapeNonAscii) {
-                    throw unpairedSurrogate;
-                }
-                // A string may contain an unpaired surrogate, which has no UTF-8 encoding and must be escaped.
-                return write(values, plan, substitute, true);
             }
             if (isTooLong.getAsBoolean()) {
                 throw new StateWriter.OutputTooLongException();
@@ -614,7 +603,7 @@ public final class StateFormat {
             try {
                 byte[] migrated = tree.serialize(migration.apply(tree.parse(storedNames(json))));
                 return read(migratedFactory, migrated, null, false, new ArrayList<>());
-            } catch (IOException e) {
+            } catch (IOException | JacksonException e) {
                 throw translate(e);
             }
         }

@@ -1,9 +1,5 @@
 package org.hatask.internal.codec;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,6 +30,11 @@ import org.hatask.internal.codec.jdk.JdkType;
 import org.hatask.internal.codec.jdk.JdkTypes;
 import org.hatask.internal.codec.jdk.ScalarShape;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Converts one output of {@link StateWriter} to maps and lists, and back, for a migration or to inspect unknown fields. Loads no class. References and repeated type
@@ -118,7 +119,7 @@ final class ValueTree {
         return switch (json.currentToken()) {
             case START_OBJECT -> readObject(json);
             case START_ARRAY -> readList(json, new ArrayList<>());
-            case VALUE_STRING -> json.getText();
+            case VALUE_STRING -> json.getString();
             case VALUE_NUMBER_INT -> json.getLongValue();
             case VALUE_NUMBER_FLOAT -> json.getDoubleValue();
             case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();
@@ -199,7 +200,7 @@ final class ValueTree {
 
     byte[] serialize(Map<String, @Nullable Object> root) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = factory.createGenerator(bytes)) {
+        try (JsonGenerator json = factory.createGenerator(ObjectWriteContext.empty(), bytes)) {
             write(json, root);
         }
         return bytes.toByteArray();
@@ -221,7 +222,7 @@ final class ValueTree {
             // The reader needs the type first.
             names.sort(Comparator.comparing(name -> !name.equals(StateWriter.TYPE)));
             for (Object name : names) {
-                json.writeFieldName(name.toString());
+                json.writeName(name.toString());
                 write(json, members.get(name));
             }
             json.writeEndObject();

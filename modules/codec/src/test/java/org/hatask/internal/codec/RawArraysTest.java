@@ -352,7 +352,7 @@ class RawArraysTest {
     }
 
     @Test
-    void everyDecimalSurvivesTheFastWriterAndParser() throws Exception {
+    void everyDecimalSurvivesTheFastParser() throws Exception {
         List<Object> numbers =
                 new ArrayList<>(List.of(-0.0, -0.0f, 2e23, Double.MIN_VALUE, Float.MIN_VALUE, Float.NaN));
         new Random(1).longs(20_000).forEach(bits -> {

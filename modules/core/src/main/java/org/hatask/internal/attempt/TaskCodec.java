@@ -1,9 +1,5 @@
 package org.hatask.internal.attempt;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
-import java.io.IOException;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -35,6 +31,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.ObjectUtils;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.io.JsonStringEncoder;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Serializes the arguments, results, checkpoints and exceptions of tasks, for other nodes and for the task store.
@@ -59,7 +60,8 @@ public class TaskCodec {
     /** Follows the type names of a failure that {@linkplain Outcome.Failed#followsCommit follows a commit}. No class has this name. */
     private static final String AFTER_COMMIT = "after-commit";
 
-    private static final JsonFactory JSON = new JsonFactory();
+    private static final JsonFactory JSON =
+            JsonFactory.builderWithJackson2Defaults().build();
 
     private final StateFormat format;
     private final StateFormat storeFormat;
@@ -330,14 +332,14 @@ public class TaskCodec {
      * @param why the message of the exception that {@link #readResult} throws for this marker
      */
     public byte[] writeLostResult(String why) {
-        String escaped = new String(JsonStringEncoder.getInstance().quoteAsString(why));
+        String escaped = new String(JsonStringEncoder.getInstance().quoteAsCharArray(why));
         return ('"' + escaped + '"').getBytes(StandardCharsets.UTF_8);
     }
 
     private static String readLostMessage(byte[] json) {
-        try (JsonParser parser = JSON.createParser(json)) {
-            return String.valueOf(parser.nextTextValue());
-        } catch (IOException e) {
+        try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), json)) {
+            return String.valueOf(parser.nextStringValue());
+        } catch (JacksonException e) {
             return "The result of the task is lost";
         }
     }

@@ -1,11 +1,5 @@
 package org.hatask.internal.tracing;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
@@ -35,6 +29,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Propagates the {@linkplain RegisteredValue registered values}, such as a tenant. A task runs on another thread or node than its
@@ -48,8 +48,9 @@ public final class PropagatedContext implements CallerContext {
 
     private static final Logger log = LoggerFactory.getLogger(PropagatedContext.class);
 
-    private static final ObjectMapper JSON =
-            JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
+    private static final ObjectMapper JSON = JsonMapper.builderWithJackson2Defaults()
+            .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
+            .build();
 
     /** Applications often register these holders of Spring with accessors of their own. */
     private static final List<String> FRAMEWORK_TYPES = List.of(
@@ -209,15 +210,15 @@ public final class PropagatedContext implements CallerContext {
                             && JSON.readTree(captured) instanceof ObjectNode values
                     ? values
                     : null;
-        } catch (JsonProcessingException | NumberFormatException e) {
+        } catch (JacksonException | NumberFormatException e) {
             return null;
         }
     }
 
     private Object deserialize(JsonNode json) throws ValueCodecException {
         Object value = json.isArray()
-                ? stateFormat.read(json.path(0).asText().getBytes(StandardCharsets.UTF_8), null)[0]
-                : json.isTextual() ? json.textValue() : JSON.convertValue(json, Object.class);
+                ? stateFormat.read(json.path(0).asString("").getBytes(StandardCharsets.UTF_8), null)[0]
+                : json.isString() ? json.stringValue(null) : JSON.convertValue(json, Object.class);
         if (value == null || (!json.isArray() && !isPlain(value))) {
             throw new ValueCodecException("the data is no serialized value");
         }
@@ -277,18 +278,13 @@ public final class PropagatedContext implements CallerContext {
     }
 
     private static String toJson(String taskName, ObjectNode values) {
-        String text;
-        try {
-            // DEL is the only unprintable ASCII character that Jackson does not escape. DEL occurs only inside strings.
-            text = JSON.writeValueAsString(values).replace("\u007f", "\\u007f");
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("The caller's context for task " + taskName + " cannot be serialized", e);
-        }
+        // DEL is the only unprintable ASCII character that Jackson does not escape. DEL occurs only inside strings.
+        String text = JSON.writeValueAsString(values).replace("\u007f", "\\u007f");
         if (text.length() > MAX_LENGTH) {
             throw new HaTaskRejectedException(
                     "The task was not started: the caller's context has " + text.length() + " characters, but at most "
                             + MAX_LENGTH + " are allowed. Shorten or remove some of these values: "
-                            + String.join(", ", (Iterable<String>) values::fieldNames),
+                            + String.join(", ", values.propertyNames()),
                     taskName,
                     null);
         }
@@ -331,7 +327,7 @@ public final class PropagatedContext implements CallerContext {
             }
         }
         scopedBeans.forEach(bean -> values.remove(bean.key()));
-        values.fieldNames().forEachRemaining(this::warnOfMissingAccessor);
+        values.propertyNames().forEach(this::warnOfMissingAccessor);
     }
 
     /** Only warns, because the tasks would otherwise wait for ever after a release has removed an accessor. */

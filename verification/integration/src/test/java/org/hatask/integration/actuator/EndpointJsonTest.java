@@ -31,13 +31,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.util.ClassUtils;
 import org.springframework.web.servlet.HandlerInterceptor;
 import org.springframework.web.servlet.handler.MappedInterceptor;
 
@@ -50,7 +50,8 @@ import org.springframework.web.servlet.handler.MappedInterceptor;
 @Timeout(120)
 class EndpointJsonTest {
 
-    private static final boolean HAS_JACKSON_3 = ClassUtils.isPresent("tools.jackson.databind.JsonNode", null);
+    private static final boolean USES_JACKSON_3 =
+            !SpringBootVersion.getVersion().startsWith("3.");
     private static final TestHttp HTTP = new TestHttp();
     private static final String TIME = "\"\\d{4}-\\d\\d-\\d\\dT.*Z\"";
 
@@ -134,9 +135,9 @@ class EndpointJsonTest {
                         "spring.jackson.property-naming-strategy=SNAKE_CASE",
                         "spring.jackson.default-property-inclusion=non_empty",
                         "spring.jackson.%s.write-dates-as-timestamps=true"
-                                .formatted(HAS_JACKSON_3 ? "datatype.datetime" : "serialization"),
+                                .formatted(USES_JACKSON_3 ? "datatype.datetime" : "serialization"),
                         "spring.jackson.%s.write-numbers-as-strings=true"
-                                .formatted(HAS_JACKSON_3 ? "json.write" : "generator"))
+                                .formatted(USES_JACKSON_3 ? "json.write" : "generator"))
                 .withTasksInH2();
         nodes.start(WithConverter.class, "converter");
         nodes.start(

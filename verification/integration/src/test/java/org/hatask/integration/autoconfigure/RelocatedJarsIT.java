@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 @EachGeneration
 class RelocatedJarsIT {
 
-    private static final Pattern JACKSON_2 = Pattern.compile("com[./]fasterxml[./][\\w./]+");
+    private static final Pattern JACKSON = Pattern.compile("(com[./]fasterxml|tools[./]jackson)[./][\\w./]+");
 
     private static final List<Path> CLASS_PATH = Stream.of(
                     System.getProperty("java.class.path").split(File.pathSeparator))
@@ -41,18 +41,37 @@ class RelocatedJarsIT {
     }
 
     @Test
-    void thePublishedJarsNameJackson2OnlyForTheApplicationsJsonNode() throws IOException {
+    void thePublishedJarsNameJacksonOnlyForTheApplicationsJsonNode() throws IOException {
         Set<String> references = new TreeSet<>();
-        for (Path jar : CLASS_PATH) {
-            if (jar.getFileName().toString().matches("ha-.*(?<!-tests)\\.jar")) {
-                collectReferences(jar, references);
-            }
+        for (Path jar : jars("ha-.*(?<!-tests)\\.jar")) {
+            collectReferences(jar, references);
         }
 
         assertThat(references)
                 .as("Set relocation.phase in the POM of a module that imports Jackson")
                 .containsExactly(
-                        "org/hatask/internal/codec/JsonNodeShape.class: com.fasterxml.jackson.databind.JsonNode");
+                        "org/hatask/internal/codec/JsonNodeShape.class: com.fasterxml.jackson.databind.JsonNode",
+                        "org/hatask/internal/codec/JsonNodeShape.class: tools.jackson.databind.JsonNode");
+    }
+
+    @Test
+    void theCopyOfJacksonHasNothingThatTheApplicationsJacksonCouldFind() throws IOException {
+        try (JarFile jar = new JarFile(jars("ha-jackson-.*\\.jar").getFirst().toFile())) {
+            assertThat(jar.stream().filter(entry -> !entry.isDirectory()).map(JarEntry::getName))
+                    .contains(
+                            "shaded/hatask/jackson/annotation/JsonInclude.class",
+                            "shaded/hatask/jackson/core/JacksonException.class")
+                    .filteredOn(
+                            name -> !name.startsWith("shaded/hatask/jackson/") && !name.startsWith("META-INF/maven/"))
+                    .as("only licences and other texts")
+                    .allMatch(name -> name.matches("META-INF/[^/]+") && !name.endsWith(".class"));
+        }
+    }
+
+    private static List<Path> jars(String name) {
+        return CLASS_PATH.stream()
+                .filter(jar -> jar.getFileName().toString().matches(name))
+                .toList();
     }
 
     private static void collectReferences(Path file, Set<String> references) throws IOException {
@@ -61,8 +80,7 @@ class RelocatedJarsIT {
                 // The copy of Jackson has the original names in its messages.
                 if (entry.getName().endsWith(".class") && !entry.getName().startsWith("shaded/")) {
                     String content = new String(jar.getInputStream(entry).readAllBytes(), ISO_8859_1);
-                    JACKSON_2
-                            .matcher(content)
+                    JACKSON.matcher(content)
                             .results()
                             .forEach(match -> references.add(entry.getName() + ": " + match.group()));
                 }

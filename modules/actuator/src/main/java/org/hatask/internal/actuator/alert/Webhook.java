@@ -2,12 +2,6 @@ package org.hatask.internal.actuator.alert;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -28,13 +22,22 @@ import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.io.JsonStringEncoder;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
 
 /** Posts messages to a chat. The URL is a secret, so no log line or exception contains it. Immutable. */
 public final class Webhook {
 
     private static final Logger log = LoggerFactory.getLogger(Webhook.class);
 
-    private static final ObjectMapper JSON = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+    private static final ObjectMapper JSON = JsonMapper.builderWithJackson2Defaults()
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .build();
 
     private static final String PLACEHOLDER = "{text}";
     private static final int MAX_RESPONSE_BYTES = 4096;
@@ -88,7 +91,7 @@ public final class Webhook {
 
     private String body(String text) {
         return template.replace(
-                PLACEHOLDER, new String(JsonStringEncoder.getInstance().quoteAsString(text)));
+                PLACEHOLDER, new String(JsonStringEncoder.getInstance().quoteAsCharArray(text)));
     }
 
     /** Posts the text, and logs the result. */
@@ -148,8 +151,8 @@ public final class Webhook {
     /** Returns the error that DingTalk, WeCom and Feishu send with status 200, or 0. Other services repeat that status as their code. */
     private static long errorCode(String response) {
         JsonNode json = readJson(response);
-        long errcode = json.path("errcode").asLong();
-        long code = json.path("code").asLong();
+        long errcode = (long) json.path("errcode").asDouble(0);
+        long code = (long) json.path("code").asDouble(0);
         return errcode != 0 || code == 200 ? errcode : code;
     }
 
@@ -157,7 +160,7 @@ public final class Webhook {
     private static JsonNode readJson(String text) {
         try {
             return JSON.readTree(text);
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             return MissingNode.getInstance();
         }
     }

@@ -1,9 +1,5 @@
 package org.hatask.internal.actuator.endpoint;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +12,9 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.function.SingletonSupplier;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Converts the responses of {@link HaEndpoint} to maps, lists and plain values, so that no mapper of the application determines their names
@@ -25,10 +24,11 @@ import org.springframework.util.function.SingletonSupplier;
 public final class EndpointJson implements OperationInvokerAdvisor {
 
     /** Created by the first request, to keep the start short. */
-    static final SingletonSupplier<ObjectMapper> MAPPER = SingletonSupplier.of(() -> new ObjectMapper()
-            .registerModule(new JavaTimeModule())
-            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS, SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
-            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS));
+    static final SingletonSupplier<JsonMapper> MAPPER =
+            SingletonSupplier.of(() -> JsonMapper.builderWithJackson2Defaults()
+                    .disable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS, DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
+                    .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                    .build());
 
     /** Spring Boot selects its mapper by the interface, and has such a class only for maps. */
     private static final class ListBody extends ArrayList<Object> implements OperationResponseBody {

@@ -2,9 +2,6 @@ package org.hatask.internal.actuator.endpoint;
 
 import static org.springframework.http.MediaType.APPLICATION_JSON_VALUE;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.type.TypeReference;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -28,6 +25,9 @@ import org.springframework.web.method.support.InvocableHandlerMethod;
 import org.springframework.web.servlet.HandlerMapping;
 import org.springframework.web.servlet.ModelAndView;
 import org.springframework.web.servlet.mvc.method.AbstractHandlerMethodAdapter;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.type.TypeReference;
 
 /**
  * Calls Spring Boot's handlers of {@link HaEndpoint} in Spring MVC, and reads and writes their JSON. Spring's own adapter would apply the
@@ -117,13 +117,17 @@ public final class MvcEndpointAdapter extends AbstractHandlerMethodAdapter {
 
     private static ResponseEntity<?> invoke(HandlerMethod handler, HttpServletRequest request, byte[] body)
             throws Exception {
+        Map<String, String> parameters;
         try {
-            Object result = new InvocableHandlerMethod(handler)
-                    .invokeForRequest(new ServletWebRequest(request), null, request, parse(body));
-            return result instanceof ResponseEntity<?> entity ? entity : ResponseEntity.ok(result);
-        } catch (JsonProcessingException e) {
+            parameters = parse(body);
+        } catch (JacksonException e) {
             return error(
                     400, "The body must be one JSON object whose values are texts or numbers. Nothing was changed.");
+        }
+        try {
+            Object result = new InvocableHandlerMethod(handler)
+                    .invokeForRequest(new ServletWebRequest(request), null, request, parameters);
+            return result instanceof ResponseEntity<?> entity ? entity : ResponseEntity.ok(result);
         } catch (RuntimeException e) {
             if (e instanceof ErrorResponse || e.getClass().getName().startsWith("org.springframework.security.")) {
                 throw e; // An access rule of the application has refused the request.
@@ -134,12 +138,13 @@ public final class MvcEndpointAdapter extends AbstractHandlerMethodAdapter {
         }
     }
 
-    private static Map<String, String> parse(byte[] body) throws IOException {
+    private static Map<String, String> parse(byte[] body) {
         try (JsonParser parser = EndpointJson.MAPPER.obtain().createParser(body)) {
             return parser.nextToken() == null
                     ? Map.of()
                     : Objects.requireNonNullElse(
-                            parser.readValueAs(new TypeReference<Map<String, String>>() {}), Map.of());
+                            EndpointJson.MAPPER.obtain().readValue(parser, new TypeReference<Map<String, String>>() {}),
+                            Map.of());
         }
     }
 

@@ -1,16 +1,5 @@
 package org.hatask.internal.actuator.endpoint;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,13 +27,23 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.function.SingletonSupplier;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.BeanPropertyWriter;
+import tools.jackson.databind.ser.ValueSerializerModifier;
 
 /**
  * Converts a response of {@link HaEndpoint} for a reader without details. Numbers, flags, times and enum constants stay. Each other value
  * becomes {@value #HIDDEN}, and each map with texts as keys becomes empty, unless {@link #OPEN} lists the field. So a new field or section
  * reveals no text by default. Thread-safe.
  */
-final class RedactedJson extends BeanSerializerModifier {
+final class RedactedJson extends ValueSerializerModifier {
 
     private static final String HIDDEN = "(hidden)";
 
@@ -101,8 +100,9 @@ final class RedactedJson extends BeanSerializerModifier {
 
     private static final SingletonSupplier<ObjectMapper> MAPPER = SingletonSupplier.of(() -> EndpointJson.MAPPER
             .obtain()
-            .copy()
-            .registerModule(new SimpleModule().setSerializerModifier(new RedactedJson())));
+            .rebuild()
+            .addModule(new SimpleModule().setSerializerModifier(new RedactedJson()))
+            .build());
 
     private RedactedJson() {}
 
@@ -117,8 +117,8 @@ final class RedactedJson extends BeanSerializerModifier {
 
     /** Jackson calls this method for each type except collections and maps. An empty text stays, because it means "none". */
     @Override
-    public JsonSerializer<?> modifySerializer(
-            SerializationConfig config, BeanDescription description, JsonSerializer<?> serializer) {
+    public ValueSerializer<?> modifySerializer(
+            SerializationConfig config, BeanDescription.Supplier description, ValueSerializer<?> serializer) {
         Class<?> type = description.getBeanClass();
         return type.isRecord() || isNoText(type)
                 ? serializer
@@ -133,7 +133,7 @@ final class RedactedJson extends BeanSerializerModifier {
 
     @Override
     public List<BeanPropertyWriter> changeProperties(
-            SerializationConfig config, BeanDescription description, List<BeanPropertyWriter> fields) {
+            SerializationConfig config, BeanDescription.Supplier description, List<BeanPropertyWriter> fields) {
         Set<String> open = OPEN.getOrDefault(description.getBeanClass(), Set.of());
         for (BeanPropertyWriter field : fields) {
             JavaType type = field.getType();
@@ -153,7 +153,7 @@ final class RedactedJson extends BeanSerializerModifier {
     }
 
     /** Writes the result of a function with the mapper that hides nothing. */
-    private static final class Replacement extends JsonSerializer<Object> {
+    private static final class Replacement extends ValueSerializer<Object> {
 
         private final UnaryOperator<Object> replace;
 
@@ -162,12 +162,12 @@ final class RedactedJson extends BeanSerializerModifier {
         }
 
         @Override
-        public void serialize(Object value, JsonGenerator json, SerializerProvider provider) throws IOException {
+        public void serialize(Object value, JsonGenerator json, SerializationContext context) {
             EndpointJson.MAPPER.obtain().writeValue(json, replace.apply(value));
         }
 
         @Override
-        public boolean isEmpty(SerializerProvider provider, Object value) {
+        public boolean isEmpty(SerializationContext context, Object value) {
             return ObjectUtils.isEmpty(value);
         }
     }

@@ -1,9 +1,5 @@
 package org.hatask.internal.actuator.report;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -19,6 +15,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.function.SingletonSupplier;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Collects the statistics of the other nodes for {@link HaReport}. A node is polled only when a report is built, and
@@ -36,8 +38,16 @@ public final class StatisticsPoller {
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long MAX_AGE_NANOS = Duration.ofSeconds(3).toNanos();
 
-    private static final Supplier<ObjectMapper> JSON =
-            SingletonSupplier.of(() -> new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+    /** Accepts the same nesting as a node with Jackson 2. */
+    private static final JsonFactory FACTORY = JsonFactory.builderWithJackson2Defaults()
+            .streamReadConstraints(
+                    StreamReadConstraints.builder().maxNestingDepth(1000).build())
+            .build();
+
+    private static final Supplier<ObjectMapper> JSON = SingletonSupplier.of(() -> JsonMapper.builder(FACTORY)
+            .configureForJackson2()
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .build());
 
     private final Function<Node, CompletableFuture<byte[]>> transport;
     private final LongSupplier nanoTime;
@@ -107,17 +117,13 @@ public final class StatisticsPoller {
     }
 
     public static byte[] write(NodeStatistics statistics) {
-        try {
-            return JSON.get().writeValueAsBytes(statistics);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return JSON.get().writeValueAsBytes(statistics);
     }
 
     private static @Nullable NodeStatistics read(String node, byte[] json) {
         try {
             return json.length == 0 ? null : JSON.get().readValue(json, NodeStatistics.class);
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             log.debug("The statistics of node {} cannot be read", node, e);
             return null;
         }

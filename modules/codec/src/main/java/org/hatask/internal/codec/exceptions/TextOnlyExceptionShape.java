@@ -1,6 +1,5 @@
 package org.hatask.internal.codec.exceptions;
 
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.List;
 import org.hatask.RemoteTaskException;
@@ -12,6 +11,7 @@ import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ThrowableAccess;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonToken;
 
 /**
  * Serializes an exception that cannot be recreated on the reading node, because that node lacks the class or because
@@ -36,13 +36,13 @@ public final class TextOnlyExceptionShape extends Shape {
     public void write(StateWriter out, Object value) throws IOException {
         Throwable error = (Throwable) value;
         out.errors().add(error);
-        out.json().writeFieldName(ThrowableShape.ARGUMENTS);
+        out.json().writeName(ThrowableShape.ARGUMENTS);
         out.startArray();
         out.json().writeString(ExceptionWritePlan.messageOrNull(error));
         out.json().writeEndArray();
-        out.json().writeFieldName(ThrowableShape.CAUSE);
+        out.json().writeName(ThrowableShape.CAUSE);
         out.writeValue(throwablePosition, ThrowableAccess.cause(error));
-        out.json().writeFieldName(ThrowableShape.TRACE);
+        out.json().writeName(ThrowableShape.TRACE);
         out.writeItems(StackTraceCodec.toItems(error), framePosition);
     }
 
@@ -52,7 +52,7 @@ public final class TextOnlyExceptionShape extends Shape {
         String message = null;
         Throwable cause = null;
         StackTraceElement[] trace = {};
-        while (in.json().currentToken() == JsonToken.FIELD_NAME) {
+        while (in.json().currentToken() == JsonToken.PROPERTY_NAME) {
             String member = in.json().currentName();
             in.json().nextToken();
             if (member.equals(ThrowableShape.ARGUMENTS)) {
@@ -83,7 +83,7 @@ public final class TextOnlyExceptionShape extends Shape {
         String text = null;
         while (in.json().nextToken() != JsonToken.END_ARRAY) {
             if (text == null && in.json().currentToken() == JsonToken.VALUE_STRING) {
-                text = in.json().getText();
+                text = in.json().getString();
             }
             in.skip();
         }

@@ -1,7 +1,5 @@
 package org.hatask.internal.codec.exceptions;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.sql.SQLException;
@@ -23,6 +21,8 @@ import org.hatask.internal.codec.format.ThrowableAccess;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Serializes an exception with its fields, message, cause and stack trace. Reading runs only a JDK constructor, because
@@ -96,7 +96,7 @@ public final class ThrowableShape extends Shape {
     public void write(StateWriter out, Object value) throws IOException {
         Throwable error = (Throwable) value;
         out.errors().add(error);
-        out.json().writeFieldName(ARGUMENTS);
+        out.json().writeName(ARGUMENTS);
         @Nullable Object[] arguments = jdkConstructor.extractor().extract(error);
         String message = ExceptionWritePlan.messageOrNull(error);
         if (out.plan().messageMode(error) == ExceptionWritePlan.MessageMode.COMPUTED
@@ -105,7 +105,7 @@ public final class ThrowableShape extends Shape {
         }
         out.writeItems(arguments, parameterPositions);
         if (!Objects.equals(message, arguments[0])) {
-            out.json().writeFieldName(MESSAGE);
+            out.json().writeName(MESSAGE);
             out.json()
                     .writeString(
                             message == null
@@ -114,18 +114,18 @@ public final class ThrowableShape extends Shape {
         }
         Throwable cause = ThrowableAccess.cause(error);
         if (cause != null) {
-            out.json().writeFieldName(CAUSE);
+            out.json().writeName(CAUSE);
             out.writeValue(throwablePosition, cause);
         }
         if (error instanceof SQLException sql && sql.getNextException() != null) {
-            out.json().writeFieldName(NEXT);
+            out.json().writeName(NEXT);
             out.writeValue(throwablePosition, sql.getNextException());
         }
         if (error.getSuppressed().length > 0) {
-            out.json().writeFieldName(SUPPRESSED);
+            out.json().writeName(SUPPRESSED);
             out.writeItems(error.getSuppressed(), throwablePosition);
         }
-        out.json().writeFieldName(TRACE);
+        out.json().writeName(TRACE);
         out.writeItems(StackTraceCodec.toItems(error), framePosition);
         StateField.writeAll(out, fields, error);
     }
@@ -146,7 +146,7 @@ public final class ThrowableShape extends Shape {
         in.errors().set(errorIndex, error);
         boolean hasNext = false;
         in.openObject(number, error);
-        while (json.nextToken() == JsonToken.FIELD_NAME && json.currentName().startsWith(".")) {
+        while (json.nextToken() == JsonToken.PROPERTY_NAME && json.currentName().startsWith(".")) {
             switch (json.currentName()) {
                 case CAUSE -> {
                     json.nextToken();

@@ -1,8 +1,5 @@
 package org.hatask.internal.codec.format;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
@@ -10,6 +7,9 @@ import java.util.Base64;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Writes and reads a long {@code double[]} or {@code float[]} as one member of a JSON object, because decimals are slow to print and to
@@ -34,15 +34,15 @@ public final class PackedNumbers {
         return DOUBLES.equals(name) || FLOATS.equals(name);
     }
 
-    static void write(JsonGenerator json, Object array) throws IOException {
+    static void write(JsonGenerator json, Object array) {
         if (array instanceof double[] numbers) {
             ByteBuffer bytes = ByteBuffer.allocate(numbers.length * Double.BYTES);
             bytes.asDoubleBuffer().put(numbers);
-            json.writeBinaryField(DOUBLES, bytes.array());
+            json.writeBinaryProperty(DOUBLES, bytes.array());
         } else if (array instanceof float[] numbers) {
             ByteBuffer bytes = ByteBuffer.allocate(numbers.length * Float.BYTES);
             bytes.asFloatBuffer().put(numbers);
-            json.writeBinaryField(FLOATS, bytes.array());
+            json.writeBinaryProperty(FLOATS, bytes.array());
         }
     }
 

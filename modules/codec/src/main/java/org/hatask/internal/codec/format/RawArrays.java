@@ -1,9 +1,5 @@
 package org.hatask.internal.codec.format;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
@@ -14,6 +10,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Writes and reads long arrays of numbers, and long strings, as raw bytes behind the JSON, because any text is slow to print and to parse.
@@ -149,7 +150,7 @@ public final class RawArrays {
         void write(JsonGenerator json, Object value) throws IOException {
             Kind kind = value instanceof String ? Kind.TEXT : Objects.requireNonNull(Kind.ofType(value.getClass()));
             Object array = value instanceof String text ? text.getBytes(StandardCharsets.UTF_8) : value;
-            json.writeNumberField(MEMBER, entriesLength);
+            json.writeNumberProperty(MEMBER, entriesLength);
             entries.add(new Entry(kind, array, entriesLength));
             entriesLength += kind.entryLength(Array.getLength(array));
         }
@@ -204,8 +205,8 @@ public final class RawArrays {
         }
 
         /** Returns a parser for the JSON from this offset on. */
-        public JsonParser createParser(JsonFactory factory, int offset) throws IOException {
-            return factory.createParser(message, offset, jsonLength - offset);
+        public JsonParser createParser(JsonFactory factory, int offset) {
+            return factory.createParser(ObjectReadContext.empty(), message, offset, jsonLength - offset);
         }
 
         /** Returns a new array or string with the elements of an entry. The parser is at the member's value. */

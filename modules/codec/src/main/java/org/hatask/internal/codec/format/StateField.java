@@ -1,8 +1,5 @@
 package org.hatask.internal.codec.format;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.io.SerializedString;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
@@ -16,6 +13,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.io.SerializedString;
 
 /**
  * Writes and reads one field of an object as a JSON member. An object's <em>state</em> is all its fields that are
@@ -113,7 +114,7 @@ public final class StateField {
             if (!out.omits(field)) {
                 field.write(out, owner);
             } else if (!(owner instanceof Throwable) && !field.field.getType().isPrimitive()) {
-                out.json().writeFieldName(field.name);
+                out.json().writeName(field.name);
                 out.json().writeNull();
             }
         }
@@ -122,8 +123,10 @@ public final class StateField {
     /** Writes the field as a JSON member. Null is written too, so that the reader can tell it from a new field. */
     private void write(StateWriter out, Object owner) throws IOException {
         try {
-            out.json().writeFieldName(name);
+            out.json().writeName(name);
             out.writeField(field.getDeclaringClass(), position, ReflectionUtils.getField(field, owner));
+        } catch (JacksonException e) {
+            throw e; // The generator has refused the whole output, and not this field.
         } catch (ValueCodecException | RuntimeException e) {
             ValueCodecException problem = e instanceof ValueCodecException known ? known : AccessFailures.translate(e);
             // The next attempt to write can omit this field; see ExceptionWritePlan.
@@ -175,7 +178,7 @@ public final class StateField {
         int expected = 0;
         // Members nearly always arrive in field order. The parser can then compare each name without decoding it.
         boolean isExpected = !fields.isEmpty()
-                && json.hasToken(JsonToken.FIELD_NAME)
+                && json.hasToken(JsonToken.PROPERTY_NAME)
                 && fields.get(0).name().equals(json.currentName());
         while (isExpected) {
             json.nextToken();
@@ -184,7 +187,7 @@ public final class StateField {
                 json.nextToken();
                 break;
             }
-            isExpected = json.nextFieldName(fields.get(expected).name);
+            isExpected = json.nextName(fields.get(expected).name);
         }
         return expected == fields.size() && json.hasToken(JsonToken.END_OBJECT)
                 ? NONE

@@ -1,8 +1,5 @@
 package org.hatask.internal.codec.format;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,6 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Reads the output of {@link StateWriter}. An instance reads one input on one thread.
@@ -115,8 +115,7 @@ public final class StateReader {
      *
      * @param origin the node of the stack frames that have no node prefix, or null for the local node
      */
-    public StateReader(JsonFactory factory, RawArrays.Input input, ClassRules allowed, @Nullable String origin)
-            throws IOException {
+    public StateReader(JsonFactory factory, RawArrays.Input input, ClassRules allowed, @Nullable String origin) {
         this.factory = factory;
         this.input = input;
         this.json = input.createParser(factory, 0);
@@ -142,7 +141,7 @@ public final class StateReader {
     /** Charges one more exception, and returns its index in {@link #errors}. */
     public int startError() throws ValueCodecException {
         budget.charge(UNITS_PER_ERROR
-                + (long) UNITS_PER_LEVEL * json.getParsingContext().getNestingDepth());
+                + (long) UNITS_PER_LEVEL * json.streamReadContext().getNestingDepth());
         errors.add(null);
         inError = true;
         return errors.size() - 1;
@@ -337,7 +336,7 @@ public final class StateReader {
 
     private Object readObject(ValuePosition position, boolean mayBeRenamed) throws IOException {
         int number = structureCount++;
-        String member = json.nextFieldName();
+        String member = json.nextName();
         if (StateWriter.REFERENCE.equals(member)) {
             return readReference(position);
         }
@@ -352,7 +351,7 @@ public final class StateReader {
             return requireAllowed(position, shape).read(this, number);
         }
         Shape shape = mayBeRenamed ? readRenamedType(position) : readType(position);
-        String next = json.nextFieldName();
+        String next = json.nextName();
         if (isLongArray(next)) {
             return readLongArray(shape.type(), number);
         }
@@ -404,8 +403,8 @@ public final class StateReader {
     /** Reads a new name, which is added to the earlier names, or the index of an earlier name. */
     public static String readTypeName(JsonParser json, List<String> earlier) throws IOException {
         if (json.hasToken(JsonToken.VALUE_STRING)) {
-            earlier.add(json.getText());
-            return json.getText();
+            earlier.add(json.getString());
+            return json.getString();
         }
         int number = json.hasToken(JsonToken.VALUE_NUMBER_INT) ? json.getIntValue() : -1;
         if (number < 0 || number >= earlier.size()) {
@@ -431,7 +430,7 @@ public final class StateReader {
             throw typeMismatch("reference");
         }
         Shape shape = null;
-        if (json.nextToken() == JsonToken.FIELD_NAME && json.currentName().equals(StateWriter.TYPE)) {
+        if (json.nextToken() == JsonToken.PROPERTY_NAME && json.currentName().equals(StateWriter.TYPE)) {
             shape = readType(position);
             json.nextToken();
         }
@@ -480,13 +479,13 @@ public final class StateReader {
     // Unknown fields
 
     /** Records that the value at the current token belongs to a field that the class lacks. */
-    void recordUnknown(Class<?> owner) throws IOException {
+    void recordUnknown(Class<?> owner) {
         boolean isScalar = json.currentToken().isScalarValue();
         unknownFields.add(new UnknownField(
                 owner,
                 json.currentName(),
                 isScalar ? 0 : structureCount,
-                isScalar && UnknownField.isEmptyScalar(json.getText())));
+                isScalar && UnknownField.isEmptyScalar(json.getString())));
     }
 
     /** Returns the unknown fields so far. A shape that parses its own format adds to this list. */
@@ -510,7 +509,7 @@ public final class StateReader {
     }
 
     /** Skips the current value, but records its structures and type names, because later input may refer to them. */
-    public void skip() throws IOException {
+    public void skip() {
         int depth = 0;
         do {
             JsonToken token = json.currentToken();
@@ -523,9 +522,9 @@ public final class StateReader {
                 depth++;
             } else if (token.isStructEnd()) {
                 depth--;
-            } else if (token == JsonToken.FIELD_NAME && json.currentName().equals(StateWriter.TYPE)) {
+            } else if (token == JsonToken.PROPERTY_NAME && json.currentName().equals(StateWriter.TYPE)) {
                 if (json.nextToken() == JsonToken.VALUE_STRING) {
-                    typeNames.add(json.getText());
+                    typeNames.add(json.getString());
                 }
             }
         } while (depth > 0 && json.nextToken() != null);

@@ -1,6 +1,5 @@
 package org.hatask.internal.codec.format;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -11,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Writes one list of values as JSON for {@code StateFormat}; {@link StateReader} reads the output. JSON objects and
@@ -162,12 +162,12 @@ public class StateWriter {
         restricted = before;
     }
 
-    public void startArray() throws IOException {
+    public void startArray() {
         structureCount++;
         json.writeStartArray();
     }
 
-    public void startObject() throws IOException {
+    public void startObject() {
         structureCount++;
         json.writeStartObject();
     }
@@ -280,7 +280,7 @@ public class StateWriter {
             } else if (PackedNumbers.isPacked(value)) {
                 PackedNumbers.write(json, value);
             } else {
-                json.writeFieldName(VALUE);
+                json.writeName(VALUE);
                 shape.write(this, value);
             }
             json.writeEndObject();
@@ -303,10 +303,9 @@ public class StateWriter {
                 : shape;
     }
 
-    private void writeReference(int number, ValuePosition position, Shape shape, boolean isTypeImplied)
-            throws IOException {
+    private void writeReference(int number, ValuePosition position, Shape shape, boolean isTypeImplied) {
         startObject();
-        json.writeNumberField(REFERENCE, number);
+        json.writeNumberProperty(REFERENCE, number);
         if (!isTypeImplied) {
             writeType(position, shape);
         }
@@ -314,14 +313,14 @@ public class StateWriter {
     }
 
     /** Writes the type name in full the first time, and as an index afterwards. */
-    private void writeType(ValuePosition position, Shape shape) throws IOException {
+    private void writeType(ValuePosition position, Shape shape) {
         String name = position.nameOf(shape);
         typeNameIndexes = typeNameIndexes.isEmpty() ? new HashMap<>() : typeNameIndexes;
         Integer number = typeNameIndexes.putIfAbsent(name, typeNameIndexes.size());
         if (number == null) {
-            json.writeStringField(TYPE, name);
+            json.writeStringProperty(TYPE, name);
         } else {
-            json.writeNumberField(TYPE, number);
+            json.writeNumberProperty(TYPE, number);
         }
     }
 }

@@ -1,8 +1,5 @@
 package org.hatask.internal.codec.format;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.security.MessageDigest;
@@ -15,6 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Hashes the serialized state of a value, to compare it with another. The hash does not depend on the class of a standard list, set or
@@ -63,8 +63,7 @@ public final class ValueDigest {
             return "cycle " + depth;
         }
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = factory.createGenerator(bytes)) {
-            json.enable(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature());
+        try (JsonGenerator json = factory.createGenerator(ObjectWriteContext.empty(), bytes)) {
             write(json, shape, value);
         }
         depths.remove(value);
@@ -94,9 +93,9 @@ public final class ValueDigest {
             json.writeString("map " + entries);
         } else {
             json.writeStartObject();
-            json.writeStringField(StateWriter.TYPE, shape.name());
+            json.writeStringProperty(StateWriter.TYPE, shape.name());
             if (!shape.hasMembers()) {
-                json.writeFieldName(StateWriter.VALUE);
+                json.writeName(StateWriter.VALUE);
             }
             shape.write(new PartWriter(json), value);
             json.writeEndObject();

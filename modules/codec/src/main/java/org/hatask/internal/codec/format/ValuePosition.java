@@ -1,6 +1,5 @@
 package org.hatask.internal.codec.format;
 
-import com.fasterxml.jackson.core.JsonToken;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -11,6 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
+import tools.jackson.core.JsonToken;
 
 /**
  * A place that holds a value of a declared type: a parameter, a result, a field or an element of a container. All

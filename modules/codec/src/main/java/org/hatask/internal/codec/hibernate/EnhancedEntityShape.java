@@ -68,7 +68,7 @@ final class EnhancedEntityShape extends LazyShape {
     public void write(StateWriter out, Object value) throws IOException {
         if (interceptor(value) instanceof LazyAttributeLoadingInterceptor lazy
                 && lazy.hasAnyUninitializedAttributes()) {
-            out.json().writeFieldName(LOADED);
+            out.json().writeName(LOADED);
             out.writeItems(lazy.getInitializedLazyAttributeNames().toArray(), namePosition);
         }
         fields.write(out, value);

@@ -1,6 +1,5 @@
 package org.hatask.internal.codec.jdk;
 
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.Objects;
 import org.hatask.internal.codec.format.Shape;
@@ -9,6 +8,7 @@ import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.springframework.util.ClassUtils;
+import tools.jackson.core.JsonToken;
 
 /**
  * Serializes a {@link Class} object by its name. Only allowed classes can be named, and
@@ -35,7 +35,7 @@ final class ClassShape extends Shape {
         if (in.json().currentToken() != JsonToken.VALUE_STRING) {
             throw in.typeMismatch("class");
         }
-        String name = in.json().getText();
+        String name = in.json().getString();
         Class<?> primitive = ClassUtils.resolvePrimitiveClassName(name);
         return primitive != null ? primitive : Objects.requireNonNull(in.load(objectPosition, name));
     }

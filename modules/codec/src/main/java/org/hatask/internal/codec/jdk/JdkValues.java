@@ -1,11 +1,6 @@
 package org.hatask.internal.codec.jdk;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.io.NumberInput;
 import java.io.File;
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -68,6 +63,10 @@ import org.hatask.internal.codec.format.ValuePosition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.util.Assert;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.io.NumberInput;
 
 /**
  * Registers the supported JDK values other than collections, and Spring's resource in memory. Their fields are not accessible by reflection, so each
@@ -116,13 +115,13 @@ public final class JdkValues {
         scalar(
                 Float.class,
                 JsonGenerator::writeNumber,
-                json -> unrounded(json.getText(), text -> NumberInput.parseFloat(text, /* useFastParser= */ true)));
+                json -> unrounded(json.getString(), text -> NumberInput.parseFloat(text, /* useFastParser= */ true)));
         scalar(
                 Double.class,
                 JsonGenerator::writeNumber,
                 json -> json.hasToken(JsonToken.VALUE_NUMBER_FLOAT)
                         ? Double.valueOf(json.getDoubleValue())
-                        : unrounded(json.getText(), Double::valueOf));
+                        : unrounded(json.getString(), Double::valueOf));
         bigNumber(BigInteger.class, BigInteger::new);
         bigNumber(BigDecimal.class, BigDecimal::new);
 
@@ -301,9 +300,9 @@ public final class JdkValues {
         ALL.add(new JdkType(name, instance.getClass(), true, (shapes, declared) -> shape));
     }
 
-    private static String text(JsonParser json) throws IOException {
+    private static String text(JsonParser json) {
         Assert.isTrue(json.hasToken(JsonToken.VALUE_STRING), "not a string");
-        return json.getText();
+        return json.getString();
     }
 
     private static Locale locale(String tag) {
@@ -316,11 +315,11 @@ public final class JdkValues {
         return text.charAt(0);
     }
 
-    private static void writeSmall(JsonGenerator json, Number value) throws IOException {
+    private static void writeSmall(JsonGenerator json, Number value) {
         json.writeNumber(value.intValue());
     }
 
-    private static long integer(JsonParser json, long min, long max) throws IOException {
+    private static long integer(JsonParser json, long min, long max) {
         Assert.isTrue(json.hasToken(JsonToken.VALUE_NUMBER_INT), "not an integer");
         long number = json.getLongValue();
         Assert.isTrue(min <= number && number <= max, "not in the allowed range");

@@ -1,8 +1,5 @@
 package org.hatask.internal.codec.jdk;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.exc.StreamReadException;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -11,6 +8,9 @@ import java.util.regex.Pattern;
 import org.hatask.internal.codec.format.Shape;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.exc.StreamConstraintsException;
 
 /** Serializes an immutable value as one JSON string, number or boolean. */
 public final class ScalarShape<T> extends Shape {
@@ -31,7 +31,7 @@ public final class ScalarShape<T> extends Shape {
 
     /** Reads the value from the parser's current token. Any runtime exception is treated as invalid input. */
     interface ScalarReader<T> {
-        T read(JsonParser json) throws IOException;
+        T read(JsonParser json);
     }
 
     ScalarShape(String name, Class<?> type, ScalarWriter<T> writer, ScalarReader<T> reader) {
@@ -72,7 +72,9 @@ public final class ScalarShape<T> extends Shape {
         }
         try {
             return reader.read(in.json());
-        } catch (RuntimeException | StreamReadException e) {
+        } catch (StreamConstraintsException tooLong) {
+            throw tooLong;
+        } catch (RuntimeException e) {
             throw in.typeMismatch(type().getName());
         }
     }

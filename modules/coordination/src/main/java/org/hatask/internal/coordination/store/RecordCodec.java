@@ -1,20 +1,6 @@
 package org.hatask.internal.coordination.store;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.TextNode;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
-import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,6 +21,17 @@ import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.text.OneLine;
 import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
 
 /**
  * Reads and writes the content of the coordination store's records (see {@link StorePaths}) as JSON with ISO-8601 instants. Unknown fields
@@ -61,17 +58,17 @@ public final class RecordCodec {
     private static final Instant MAX_INSTANT = Instant.parse("9999-01-01T00:00:00Z");
     private static final Duration LONGEST_GAP = Duration.ofDays(36_500);
 
-    private static final ObjectMapper JSON = JsonMapper.builder(JsonFactory.builder()
+    private static final ObjectMapper JSON = JsonMapper.builder(JsonFactory.builderWithJackson2Defaults()
                     .streamReadConstraints(StreamReadConstraints.builder()
                             .maxNestingDepth(MAX_DEPTH)
                             .build())
                     .build())
-            .addModule(new JavaTimeModule())
+            .configureForJackson2()
             .addModule(new SimpleModule().addAbstractTypeMapping(Timing.class, TimingValue.class))
-            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS, SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
+            .disable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS, DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .defaultPropertyInclusion(
-                    JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
+            .changeDefaultPropertyInclusion(
+                    any -> JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
             .withConfigOverride(
                     MissingLabels.class,
                     type -> type.setInclude(
@@ -112,11 +109,7 @@ public final class RecordCodec {
     public record EpochRecord(long epoch, String nodeId) {}
 
     public static byte[] write(Object value) {
-        try {
-            return JSON.writeValueAsBytes(value);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("Cannot write " + value.getClass().getSimpleName() + " as JSON", e);
-        }
+        return JSON.writeValueAsBytes(value);
     }
 
     /** Returns the content of a member record: the node, and the identity of its listening socket if there is one. */
@@ -127,7 +120,9 @@ public final class RecordCodec {
 
     /** Returns the socket in a member record, or null. */
     public static @Nullable String readSocket(byte[] json) {
-        return tree(json).map(record -> record.path(SOCKET_FIELD).textValue()).orElse(null);
+        return tree(json)
+                .map(record -> record.path(SOCKET_FIELD).stringValue(null))
+                .orElse(null);
     }
 
     // Jackson sets absent components to null, regardless of their nullness annotation.
@@ -245,7 +240,7 @@ public final class RecordCodec {
     /** Removes an invalid or oversized task list. The node stays usable, because callers do not depend on the list. */
     private static ObjectNode withoutInvalidTasks(ObjectNode node) {
         JsonNode tasks = node.path("tasks");
-        boolean readable = tasks.isObject() && NodeTasks.fitsInRecord(tasks::fieldNames);
+        boolean readable = tasks.isObject() && NodeTasks.fitsInRecord(tasks.propertyNames());
         for (JsonNode hash : tasks) {
             readable &= hash.isIntegralNumber() && hash.canConvertToInt();
         }
@@ -276,14 +271,14 @@ public final class RecordCodec {
         }
         try {
             return Optional.ofNullable(JSON.readTree(json)).map(RecordCodec::cleaned);
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             return Optional.empty();
         }
     }
 
     private static JsonNode cleaned(JsonNode node) {
-        if (node.isTextual()) {
-            return TextNode.valueOf(OneLine.of(node.textValue(), MAX_TEXT));
+        if (node.isString()) {
+            return StringNode.valueOf(OneLine.of(node.stringValue(null), MAX_TEXT));
         } else if (node instanceof ArrayNode array) {
             ArrayNode clean = array.arrayNode(array.size());
             array.forEach(element -> clean.add(cleaned(element)));

@@ -1,16 +1,18 @@
 package org.hatask.internal.durable.admin;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Formats the stored exception of a task like {@link Throwable#printStackTrace}, for operators. Reads the JSON of the codec as a tree, so
@@ -18,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StackTraceText {
 
-    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final ObjectMapper JSON =
+            JsonMapper.builder(TaskJson.FACTORY).configureForJackson2().build();
     private static final int MAX_EXCEPTIONS = 10;
     private static final int MAX_FRAMES = 64;
     private static final int MAX_MESSAGE = 2000;
@@ -39,8 +42,8 @@ public final class StackTraceText {
         }
         try {
             JsonNode parts = JSON.readTree(failure.error());
-            return parts.path(0).path(0).isTextual() ? new StackTraceText().format(parts) : null;
-        } catch (JsonProcessingException e) {
+            return parts.path(0).path(0).isString() ? new StackTraceText().format(parts) : null;
+        } catch (JacksonException e) {
             return null;
         }
     }
@@ -51,7 +54,7 @@ public final class StackTraceText {
         Set<JsonNode> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         JsonNode error = parts.path(2);
         seen.add(error);
-        appendHeading(parts.path(0).path(0).asText(), parts.path(1));
+        appendHeading(parts.path(0).path(0).asString(""), parts.path(1));
         appendFrames(error);
         for (error = causeOf(error); error.isObject() && seen.add(error); error = causeOf(error)) {
             if (seen.size() > MAX_EXCEPTIONS) {
@@ -69,10 +72,10 @@ public final class StackTraceText {
     }
 
     private void index(JsonNode node) {
-        if (node.isContainerNode()) {
+        if (node.isContainer()) {
             structures.add(node);
-            if (node.path(".type").isTextual()) {
-                typeNames.add(node.path(".type").asText());
+            if (node.path(".type").isString()) {
+                typeNames.add(node.path(".type").asString(""));
             }
             node.forEach(this::index);
         }
@@ -87,15 +90,16 @@ public final class StackTraceText {
     private String typeOf(JsonNode error) {
         JsonNode type = error.path(".type");
         int index = type.isInt() ? type.asInt() : -1;
-        String name =
-                index >= 0 && index < typeNames.size() ? typeNames.get(index) : type.asText(Throwable.class.getName());
+        String name = index >= 0 && index < typeNames.size()
+                ? typeNames.get(index)
+                : type.asString(Throwable.class.getName());
         return name.replace("-text", "");
     }
 
     private void appendHeading(String type, JsonNode message) {
         text.append(OneLine.of(type, MAX_LINE));
-        if (message.isTextual()) {
-            text.append(": ").append(OneLine.of(message.asText(), MAX_MESSAGE));
+        if (message.isString()) {
+            text.append(": ").append(OneLine.of(message.asString(""), MAX_MESSAGE));
         }
         text.append('\n');
     }
@@ -104,8 +108,8 @@ public final class StackTraceText {
         JsonNode items = error.path(".trace");
         for (int i = 0; i + 3 < items.size() && i < 4 * MAX_FRAMES; i += 4) {
             int line = items.path(i + 3).asInt(-1);
-            String source = items.path(i + 2).asText("Unknown Source") + (line < 0 ? "" : ":" + line);
-            String frame = items.path(i).asText() + "." + items.path(i + 1).asText() + "(" + source + ")";
+            String source = items.path(i + 2).asString("Unknown Source") + (line < 0 ? "" : ":" + line);
+            String frame = items.path(i).asString("") + "." + items.path(i + 1).asString("") + "(" + source + ")";
             text.append("\tat ").append(OneLine.of(frame, MAX_LINE)).append('\n');
         }
     }

@@ -1,9 +1,5 @@
 package org.hatask.internal.durable.model;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,6 +12,12 @@ import java.util.stream.Collectors;
 import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.text.KeyHash;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Holds everything from which a later attempt of a task continues: the saved value, the finished steps, and the children that they cover.
@@ -50,7 +52,7 @@ public final class Checkpoint {
     private static final Pattern BLOCK_COUNT = Pattern.compile(Pattern.quote(START) + "\"\":\"(\\d{1,9}) ");
 
     /** The codec has already limited the values, which this class only skips. */
-    private static final JsonFactory JSON = JsonFactory.builder()
+    private static final JsonFactory JSON = JsonFactory.builderWithJackson2Defaults()
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNestingDepth(Integer.MAX_VALUE)
                     .maxNumberLength(Integer.MAX_VALUE)
@@ -144,7 +146,7 @@ public final class Checkpoint {
                 moveStepsTo(block);
             }
             parse(stored.text());
-        } catch (IOException e) {
+        } catch (IOException | JacksonException e) {
             // The parser's message quotes the data, which the status must not show.
             throw new UnreadableTaskException(
                     "The steps of task " + stored.task() + " are corrupt. Check their effects, and restart the task",
@@ -162,7 +164,7 @@ public final class Checkpoint {
         if (!text.startsWith(START)) {
             throw new IOException("No steps");
         }
-        try (JsonParser json = JSON.createParser(text)) {
+        try (JsonParser json = JSON.createParser(ObjectReadContext.empty(), text)) {
             json.nextToken();
             while (!json.nextValue().isStructEnd()) {
                 switch (String.valueOf(json.currentName())) {
@@ -170,7 +172,7 @@ public final class Checkpoint {
                         while (!json.nextValue().isStructEnd()) {
                             if (!json.currentName().isEmpty()) {
                                 addStep(json.currentName(), skipArray(json, text));
-                            } else if (!referenceToBlocks().equals(json.getText())) {
+                            } else if (!referenceToBlocks().equals(json.getString())) {
                                 throw new IOException("Other blocks");
                             }
                         }
@@ -203,7 +205,7 @@ public final class Checkpoint {
         if (!json.hasToken(JsonToken.VALUE_STRING)) {
             throw new IOException("Not a version");
         }
-        return ApplicationVersion.of(json.getText());
+        return ApplicationVersion.of(json.getString());
     }
 
     /** Returns the text of the array at which the parser stands. */

@@ -2,15 +2,6 @@ package org.hatask.internal.durable.model;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectWriter;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +10,14 @@ import org.hatask.Timing;
 import org.hatask.internal.value.ScheduleValue;
 import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 
 /**
  * Converts parts of stored tasks to and from JSON. Instants are written in ISO-8601, and null values are omitted. Unknown fields are
@@ -28,31 +27,37 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TaskJson {
 
-    private static final ObjectMapper JSON = JsonMapper.builder()
-            .addModule(new JavaTimeModule())
+    /** Accepts the same nesting as a node with Jackson 2. */
+    public static final JsonFactory FACTORY = JsonFactory.builderWithJackson2Defaults()
+            .streamReadConstraints(
+                    StreamReadConstraints.builder().maxNestingDepth(1000).build())
+            .build();
+
+    private static final ObjectMapper JSON = JsonMapper.builder(FACTORY)
+            .configureForJackson2()
             .addModule(new SimpleModule()
                     .addAbstractTypeMapping(Timing.class, TimingValue.class)
                     .addAbstractTypeMapping(HaSchedule.Run.class, ScheduleValue.RunValue.class))
-            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
-            .disable(DeserializationFeature.READ_DATE_TIMESTAMPS_AS_NANOSECONDS)
-            .disable(SerializationFeature.WRITE_DATE_TIMESTAMPS_AS_NANOSECONDS)
+            .disable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
+            .disable(DateTimeFeature.READ_DATE_TIMESTAMPS_AS_NANOSECONDS)
+            .disable(DateTimeFeature.WRITE_DATE_TIMESTAMPS_AS_NANOSECONDS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-            .defaultPropertyInclusion(
-                    JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
+            .changeDefaultPropertyInclusion(
+                    any -> JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
             // An attempt is an array, because a database logs the attempts with each write of a task.
             .withConfigOverride(
                     TaskAttempt.class, type -> type.setFormat(JsonFormat.Value.forShape(JsonFormat.Shape.ARRAY)))
             .build();
 
     private static final ObjectWriter ATTEMPTS =
-            JSON.writerFor(TaskAttempt[].class).with(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS);
+            JSON.writerFor(TaskAttempt[].class).with(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS);
 
     private TaskJson() {}
 
     /** Writes attempts with their times in milliseconds. */
     public static String writeAttempts(List<TaskAttempt> attempts) {
-        return write(ATTEMPTS, attempts.toArray(new TaskAttempt[0]));
+        return ATTEMPTS.writeValueAsString(attempts.toArray(new TaskAttempt[0]));
     }
 
     /** Reads a list of attempts. Returns empty if the JSON is invalid. */
@@ -77,22 +82,14 @@ public final class TaskJson {
     }
 
     public static String toJson(Object value) {
-        return write(JSON.writer(), value);
-    }
-
-    private static String write(ObjectWriter writer, Object value) {
-        try {
-            return writer.writeValueAsString(value);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("Cannot write " + value.getClass().getSimpleName() + " as JSON", e);
-        }
+        return JSON.writeValueAsString(value);
     }
 
     /** Reads a value of a class that is not generic. Returns empty if the JSON is invalid. */
     public static <T> Optional<T> read(String json, Class<T> type) {
         try {
             return Optional.ofNullable(JSON.readValue(json, type));
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             return Optional.empty();
         }
     }

@@ -1,9 +1,5 @@
 package org.hatask.internal.jdbc.coordination;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -12,6 +8,12 @@ import org.hatask.internal.coordination.store.StoreContents;
 import org.hatask.internal.coordination.store.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Converts the coordination records of a cluster to and from JSON. {@link JdbcCoordinationStore} keeps all of them as
@@ -20,8 +22,17 @@ import org.slf4j.LoggerFactory;
 final class RecordsJson {
 
     private static final Logger log = LoggerFactory.getLogger(RecordsJson.class);
-    private static final ObjectMapper JSON =
-            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+    /** Accepts the same nesting as a node with Jackson 2. */
+    private static final JsonFactory FACTORY = JsonFactory.builderWithJackson2Defaults()
+            .streamReadConstraints(
+                    StreamReadConstraints.builder().maxNestingDepth(1000).build())
+            .build();
+
+    private static final ObjectMapper JSON = JsonMapper.builder(FACTORY)
+            .configureForJackson2()
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .build();
 
     /** The JSON form of one record. The component names are the stored keys. */
     private record StoredRecord(String path, String value, int version, long owner, long revision, long changedAt) {}
@@ -39,12 +50,8 @@ final class RecordsJson {
                         entry.revision(),
                         entry.changedAt().toEpochMilli()))
                 .toList();
-        try {
-            // ASCII can be stored in every encoding.
-            return JSON.writer().with(JsonWriteFeature.ESCAPE_NON_ASCII).writeValueAsString(rows);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("Serializing the coordination records as JSON failed", e);
-        }
+        // ASCII can be stored in every encoding.
+        return JSON.writer().with(JsonWriteFeature.ESCAPE_NON_ASCII).writeValueAsString(rows);
     }
 
     /** Parses the JSON text. Corrupt text is treated as empty, and the nodes then recreate their records. */
@@ -62,7 +69,7 @@ final class RecordsJson {
                                 row.revision(),
                                 Instant.ofEpochMilli(row.changedAt())));
             }
-        } catch (JsonProcessingException | RuntimeException e) {
+        } catch (RuntimeException e) {
             log.warn(
                     "The coordination records in the database are corrupt. They are treated as empty, and the "
                             + "nodes recreate them. The master may change, and operator commands such as drain may need to "

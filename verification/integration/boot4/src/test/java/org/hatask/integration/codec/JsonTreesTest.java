@@ -7,7 +7,7 @@ import java.util.Map;
 import org.hatask.internal.codec.StateFormat;
 import org.junit.jupiter.api.Test;
 
-/** Only Spring Boot 4 has both versions of Jackson. HA Task's own copy of Jackson is a third one. */
+/** An application can have both versions of Jackson. HA Task's own copy of Jackson is a third one. */
 class JsonTreesTest {
 
     private static final String JSON = "{\"tags\":[\"new\",1.5,null],\"count\":3}";
