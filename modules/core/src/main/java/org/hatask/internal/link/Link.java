@@ -280,10 +280,10 @@ final class Link {
 
     private Outcome toOutcome(TaskDefinition task, Frame.CallResponse response) {
         return switch (response) {
-            case Frame.Result(_, var json) -> new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> readResult(task, json));
-            case Frame.Error(_, var json) -> new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> readError(task, json));
-            case Frame.Refused(_, var refusal, int retryAfterMillis, var message) -> new Outcome.Refused(refusal, message, Duration.ofMillis(retryAfterMillis));
-            case Frame.Unknown(_, var cause, var message) -> new Outcome.Unknown(message, cause, /* callId= */ 0);
+            case Frame.Result(long _, var json) -> new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> readResult(task, json));
+            case Frame.Error(long _, var json) -> new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> readError(task, json));
+            case Frame.Refused(long _, var refusal, int retryAfterMillis, var message) -> new Outcome.Refused(refusal, message, Duration.ofMillis(retryAfterMillis));
+            case Frame.Unknown(long _, var cause, var message) -> new Outcome.Unknown(message, cause, /* callId= */ 0);
             case Frame.Cancelled _ -> new Outcome.Cancelled();
         };
     }

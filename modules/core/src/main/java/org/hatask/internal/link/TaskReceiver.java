@@ -180,7 +180,7 @@ public record TaskReceiver(
                 case Outcome.Succeeded succeeded -> new Frame.Result(id, codec.writeResult(task, succeeded.value()));
                 case Outcome.Failed failed -> new Frame.Error(id, codec.writeError(task, failed));
                 case Outcome.Refused(var refusal, var message, var retryAfter) -> new Frame.Refused(id, refusal, Math.toIntExact(retryAfter.toMillis()), message);
-                case Outcome.Unknown(var reason, var cause, _) -> new Frame.Unknown(id, cause, reason);
+                case Outcome.Unknown(var reason, var cause, long _) -> new Frame.Unknown(id, cause, reason);
                 case Outcome.Cancelled _ -> new Frame.Cancelled(id);
                 case Outcome.NotSent _, Outcome.Snoozed _, Outcome.Undecoded _ -> internalError(call, error);
                 case null -> internalError(call, error);
