@@ -181,7 +181,7 @@ final class OwnPool {
      */
     private void replaceAll() {
         CompletableFuture<Connection> opening = ConnectionSource.inBackground(opener::openReplacement);
-        var unused = opening.thenAccept(this::addToPool);
+        var _ = opening.thenAccept(this::addToPool);
         try {
             ConnectionSource.await(opening);
         } catch (SQLException | InterruptedException e) {
@@ -207,7 +207,7 @@ final class OwnPool {
 
     /** Opens and closes a connection in the background. If it leads to another server, all connections are evicted. */
     void checkServer() {
-        var unused = ConnectionSource.inBackground(() -> {
+        var _ = ConnectionSource.inBackground(() -> {
             opener.open(connector).close();
             return true;
         });

@@ -436,7 +436,7 @@ public final class JdbcCoordinationStore extends AbstractCoordinationStore imple
         current.recordRenewal(sentNanos);
         Duration latest = sessionTimeout().dividedBy(RENEWALS_PER_SESSION).plus(maxPollDelay);
         loop.schedule(latest.minus(current.age()), () -> {
-            var unused = request(current, () -> COMPLETED_TRUE, () -> false);
+            var _ = request(current, () -> COMPLETED_TRUE, () -> false);
         });
     }
 
@@ -571,7 +571,7 @@ public final class JdbcCoordinationStore extends AbstractCoordinationStore imple
     }
 
     void watchDeletion(JdbcSession requester, String path, Runnable ended) {
-        var unused = request(
+        var _ = request(
                 requester,
                 () -> refresh().thenApply(read -> {
                     watcher.watchDeletion(path, ended);
