@@ -333,7 +333,7 @@ class ArchitectureTest {
                     || (name.endsWith("Async") && !hasExecutor);
         }
         return owner.getPackageName().startsWith("java.")
-                && name.matches("commonPool|fork|onExit|parallel.*");
+                && name.matches("commonPool|fork|onExit|sendAsync|parallel.*");
     }
 
     @ArchTest

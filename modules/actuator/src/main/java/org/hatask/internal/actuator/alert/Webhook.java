@@ -13,11 +13,12 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.hatask.HaException;
 import org.hatask.internal.config.ConfigurationException;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
@@ -101,11 +102,13 @@ public final class Webhook {
                 .POST(HttpRequest.BodyPublishers.ofString(body(text)))
                 .build();
         ByteArrayOutputStream start = new ByteArrayOutputStream();
-        // The timeout of a request would not cover the body of the response.
-        Future<HttpResponse<Void>> response = http.sendAsync(
+        // sendAsync would complete in the common pool, and the timeout of a request would not cover the body of the
+        // response.
+        FutureTask<HttpResponse<Void>> response = new FutureTask<>(() -> http.send(
                 request,
                 HttpResponse.BodyHandlers.ofByteArrayConsumer(chunk -> chunk.ifPresent(
-                        bytes -> start.write(bytes, 0, Math.min(bytes.length, MAX_RESPONSE_BYTES - start.size())))));
+                        bytes -> start.write(bytes, 0, Math.min(bytes.length, MAX_RESPONSE_BYTES - start.size()))))));
+        EngineThreads.create("ha-alerts-post", response).start();
         String failure;
         boolean refused = false;
         Duration retryAfter = Duration.ZERO;

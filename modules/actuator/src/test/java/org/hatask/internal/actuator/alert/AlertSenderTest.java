@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.hatask.internal.actuator.report.HaReport.Severity;
@@ -151,6 +153,28 @@ class AlertSenderTest {
 
         assertThat(client.awaitTermination(Duration.ofSeconds(30))).isTrue();
         ((Future<?>) ReflectionTestUtils.getField(sender, "lastCheck")).get();
+    }
+
+    @Test
+    void anAcceptedAlertIsPostedOnceWhileTheCommonPoolIsBusy() throws Exception {
+        int threads = ForkJoinPool.getCommonPoolParallelism();
+        CountDownLatch busy = new CountDownLatch(threads);
+        Semaphore end = new Semaphore(0);
+        try {
+            for (int i = 0; i < threads; i++) {
+                ForkJoinPool.commonPool().execute(() -> {
+                    busy.countDown();
+                    end.acquireUninterruptibly();
+                });
+            }
+            busy.await();
+
+            during(50, failed("mail", "no mailbox"));
+        } finally {
+            end.release(threads);
+        }
+
+        assertThat(posts).map(Post::second).containsExactly(30);
     }
 
     @Test
