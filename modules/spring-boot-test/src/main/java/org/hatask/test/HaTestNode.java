@@ -71,7 +71,8 @@ public final class HaTestNode {
         };
         NodeProcess.startDaemon("caller on " + id, () -> cluster.runs().notifyOnStart(started, caller));
         CompletableFuture<?> underWay = CompletableFuture.anyOf(started, result).exceptionally(_ -> null);
-        Timeouts.completeAfter(underWay, null, TimeUnit.SECONDS.toNanos(START_TIMEOUT_SECONDS)).join();
+        Timeouts.completeAfter(underWay, null, TimeUnit.SECONDS.toNanos(START_TIMEOUT_SECONDS))
+                .join();
         return result;
     }
 

@@ -44,8 +44,10 @@ final class MissingMasters {
     void onOutcome(Attempt attempt, Outcome outcome) {
         boolean responded = switch (outcome) {
             case Outcome.Succeeded _, Outcome.Failed _ -> true;
-            case Outcome.Refused(var refusal, var _, var _) -> refusal != Refusal.NOT_MASTER && refusal != Refusal.STALE_EPOCH;
-            case Outcome.NotSent _, Outcome.Unknown _, Outcome.Cancelled _, Outcome.Snoozed _, Outcome.Undecoded _ -> false;
+            case Outcome.Refused(var refusal, var _, var _) ->
+                refusal != Refusal.NOT_MASTER && refusal != Refusal.STALE_EPOCH;
+            case Outcome.NotSent _, Outcome.Unknown _, Outcome.Cancelled _, Outcome.Snoozed _, Outcome.Undecoded _ ->
+                false;
         };
         if (responded && attempt.task().placement().role() == Role.MASTER) {
             absences.remove(attempt.partition());

@@ -52,8 +52,14 @@ record OutcomeQuery(Node node, Attempt attempt, Outcome.Unknown unknown, long no
     Outcome outcome(Outcome response) {
         return switch (response) {
             case Outcome.NotSent(var reason) -> stillUnknown(reason);
-            case Outcome.Unknown(var reason, var cause, long _) -> cause == Outcome.Unknown.Cause.LOST ? stillUnknown(reason) : response;
-            case Outcome.Succeeded _, Outcome.Failed _, Outcome.Refused _, Outcome.Cancelled _, Outcome.Snoozed _, Outcome.Undecoded _ -> response;
+            case Outcome.Unknown(var reason, var cause, long _) ->
+                cause == Outcome.Unknown.Cause.LOST ? stillUnknown(reason) : response;
+            case Outcome.Succeeded _,
+                    Outcome.Failed _,
+                    Outcome.Refused _,
+                    Outcome.Cancelled _,
+                    Outcome.Snoozed _,
+                    Outcome.Undecoded _ -> response;
         };
     }
 

@@ -280,9 +280,12 @@ final class Link {
 
     private Outcome toOutcome(TaskDefinition task, Frame.CallResponse response) {
         return switch (response) {
-            case Frame.Result(long _, var json) -> new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> readResult(task, json));
-            case Frame.Error(long _, var json) -> new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> readError(task, json));
-            case Frame.Refused(long _, var refusal, int retryAfterMillis, var message) -> new Outcome.Refused(refusal, message, Duration.ofMillis(retryAfterMillis));
+            case Frame.Result(long _, var json) ->
+                new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> readResult(task, json));
+            case Frame.Error(long _, var json) ->
+                new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> readError(task, json));
+            case Frame.Refused(long _, var refusal, int retryAfterMillis, var message) ->
+                new Outcome.Refused(refusal, message, Duration.ofMillis(retryAfterMillis));
             case Frame.Unknown(long _, var cause, var message) -> new Outcome.Unknown(message, cause, /* callId= */ 0);
             case Frame.Cancelled _ -> new Outcome.Cancelled();
         };
@@ -381,7 +384,8 @@ final class Link {
                     send(new Frame.Recall(id));
                 }
             }
-            case Frame.Recall(long id) -> Optional.ofNullable(incomingCalls.get(id)).ifPresent(context.receiver()::handBack);
+            case Frame.Recall(long id) ->
+                Optional.ofNullable(incomingCalls.get(id)).ifPresent(context.receiver()::handBack);
             case Frame.Returned(long id) -> slotListener(id).ifPresent(SlotListener::onReturned);
             case Frame.Heartbeat(var report, var timestamps) -> {
                 lastPeerReport = report;

@@ -179,7 +179,8 @@ public record TaskReceiver(
             return switch (outcome) {
                 case Outcome.Succeeded succeeded -> new Frame.Result(id, codec.writeResult(task, succeeded.value()));
                 case Outcome.Failed failed -> new Frame.Error(id, codec.writeError(task, failed));
-                case Outcome.Refused(var refusal, var message, var retryAfter) -> new Frame.Refused(id, refusal, Math.toIntExact(retryAfter.toMillis()), message);
+                case Outcome.Refused(var refusal, var message, var retryAfter) ->
+                    new Frame.Refused(id, refusal, Math.toIntExact(retryAfter.toMillis()), message);
                 case Outcome.Unknown(var reason, var cause, long _) -> new Frame.Unknown(id, cause, reason);
                 case Outcome.Cancelled _ -> new Frame.Cancelled(id);
                 case Outcome.NotSent _, Outcome.Snoozed _, Outcome.Undecoded _ -> internalError(call, error);
@@ -206,7 +207,8 @@ public record TaskReceiver(
                 call.taskId(),
                 call.attempt(),
                 error);
-        return new Frame.Unknown(call.correlationId(), Outcome.Unknown.Cause.LOST, "internal error; see the node's log");
+        return new Frame.Unknown(
+                call.correlationId(), Outcome.Unknown.Cause.LOST, "internal error; see the node's log");
     }
 
     private static Frame.Refused refused(Frame.Call call, Refusal refusal, String message) {
