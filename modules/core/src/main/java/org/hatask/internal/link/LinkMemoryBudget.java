@@ -68,7 +68,7 @@ final class LinkMemoryBudget {
                 return null;
             }
             int share = toKibibytes(maxBytesPerPeer / (depth + 1) / (depth + 1));
-            FairShares extra = extraSharesByDepth.computeIfAbsent(depth, unused -> new FairShares(share));
+            FairShares extra = extraSharesByDepth.computeIfAbsent(depth, _ -> new FairShares(share));
             int charged = Math.min(size, share);
             return extra.tryAcquire(peer, charged) ? () -> extra.release(peer, charged) : null;
         }

@@ -34,7 +34,7 @@ final class PendingRequests {
         CompletableFuture<T> response = new CompletableFuture<>();
         Runnable timeOut = () -> response.complete(connectionLoss);
         pending.put(timeOut, checks);
-        var unused = response.whenComplete((result, failure) -> pending.remove(timeOut));
+        var _ = response.whenComplete((result, failure) -> pending.remove(timeOut));
         return response;
     }
 

@@ -91,7 +91,7 @@ public final class OperatorCommandsWatch {
                             + " promotion and drains. Check whether the store lost data or another client changed the record",
                     store.cluster(),
                     path);
-            var unused = current.write(List.of(write(path, lastKnownCommands.withVersion(version))));
+            var _ = current.write(List.of(write(path, lastKnownCommands.withVersion(version))));
         }
     }
 

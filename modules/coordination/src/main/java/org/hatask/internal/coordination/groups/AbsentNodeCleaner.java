@@ -77,7 +77,7 @@ record AbsentNodeCleaner(CoordinationStore store, ClusterState state, Assignment
                     expired);
         }
         if (!next.equals(commands)) {
-            var unused = session.write(
+            var _ = session.write(
                     List.of(OperatorCommandsWatch.write(store.paths().assigned(), next)));
         }
         removeGroupDrains(session, view.assignment(), expired);
@@ -124,7 +124,7 @@ record AbsentNodeCleaner(CoordinationStore store, ClusterState state, Assignment
                                 .computeIfAbsent(group, any -> new TreeSet<>())
                                 .add(id)));
         if (!remaining.equals(current.drained())) {
-            var unused = assignments.write(session, current, current.withDrained(remaining));
+            var _ = assignments.write(session, current, current.withDrained(remaining));
         }
     }
 }

@@ -156,7 +156,7 @@ final class PartitionAssigner {
     }
 
     private void delete(StoreSession session, StoreRecord entry) {
-        var unused = session.write(
+        var _ = session.write(
                 List.of(stillMaster(clusterMastership.heldEpoch()), StoreWrite.delete(entry.path(), entry.version())));
     }
 

@@ -86,7 +86,7 @@ final class Registration {
                         case UNKNOWN -> verify(current);
                         case MISSING -> {
                             reset();
-                            var unused = current.createMissing(store.paths().persistent()); // The store was emptied.
+                            var _ = current.createMissing(store.paths().persistent()); // The store was emptied.
                         }
                         case REFUSED, EXISTS, VERSION_CONFLICT, SESSION_ENDED -> reset();
                     }
@@ -140,14 +140,14 @@ final class Registration {
         for (StoreRecord entry : stored) {
             if (entry.owner() == current.id()
                     && (state == RegistrationState.UNREGISTERED || !entry.path().equals(path()))) {
-                var unused = current.write(List.of(StoreWrite.delete(entry.path(), entry.version())));
+                var _ = current.write(List.of(StoreWrite.delete(entry.path(), entry.version())));
             }
         }
     }
 
     void deregister() {
         if (state == RegistrationState.REGISTERED && session != null) {
-            var unused = session.write(List.of(StoreWrite.delete(path(), StoreWrite.ANY_VERSION)));
+            var _ = session.write(List.of(StoreWrite.delete(path(), StoreWrite.ANY_VERSION)));
         }
         reset();
     }

@@ -87,7 +87,7 @@ final class MemorySession implements StoreSession {
 
     @Override
     public void watchDeletion(String path, Runnable onDeleted) {
-        var unused = store.execute(
+        var _ = store.execute(
                 this,
                 () -> {
                     store.watches().watchDeletion(path, onDeleted);

@@ -37,7 +37,7 @@ public final class KeyQueues {
      * @param name the result of {@code CallKeys.queue}
      */
     public synchronized @Nullable Entry enter(String name, String taskId) {
-        Set<Entry> queue = queues.computeIfAbsent(name, unused -> new LinkedHashSet<>());
+        Set<Entry> queue = queues.computeIfAbsent(name, _ -> new LinkedHashSet<>());
         if (queue.size() > maxWaiting) {
             return null;
         }
