@@ -316,24 +316,19 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
     }
 
     private void bindValue(PreparedStatement statement, int index, Object value) throws SQLException {
-        if (value instanceof String text) {
-            statement.setString(index, withoutNul(text));
-        } else if (value instanceof Long number) {
-            statement.setLong(index, number);
-        } else if (value instanceof Boolean flag) {
-            statement.setBoolean(index, flag);
-        } else if (value instanceof SqlParameterValue absent) {
-            statement.setNull(index, absent.getSqlType());
-        } else if (value instanceof Instant time) {
-            statement.setObject(index, dialect().timeParameter(SqlTimes.clamp(time)));
-        } else if (value instanceof Instant[] times) {
-            statement.setObject(
-                    index, Stream.of(times).map(SqlTimes::arrayElement).toArray(String[]::new));
-        } else if (value instanceof String[] texts) {
-            statement.setObject(
-                    index, Stream.of(texts).map(SqlSession::withoutNul).toArray(String[]::new));
-        } else {
-            statement.setObject(index, value);
+        switch (value) {
+            case String text -> statement.setString(index, withoutNul(text));
+            case Long number -> statement.setLong(index, number);
+            case Boolean flag -> statement.setBoolean(index, flag);
+            case SqlParameterValue absent -> statement.setNull(index, absent.getSqlType());
+            case Instant time -> statement.setObject(index, dialect().timeParameter(SqlTimes.clamp(time)));
+            case Instant[] times ->
+                statement.setObject(
+                        index, Stream.of(times).map(SqlTimes::arrayElement).toArray(String[]::new));
+            case String[] texts ->
+                statement.setObject(
+                        index, Stream.of(texts).map(SqlSession::withoutNul).toArray(String[]::new));
+            case null, default -> statement.setObject(index, value);
         }
     }
 

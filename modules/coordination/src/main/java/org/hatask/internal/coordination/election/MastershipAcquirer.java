@@ -376,7 +376,6 @@ final class MastershipAcquirer {
     private void completeHistory(
             MasterTerm term, Master master, List<MasterChange> olderHistory, Duration gap, int version) {
         List<MasterChange> complete = MasterTransactions.append(olderHistory, MasterTransactions.change(master, gap));
-        var _ =
-                term.session().write(List.of(StoreWrite.set(paths.history(), RecordCodec.write(complete), version)));
+        var _ = term.session().write(List.of(StoreWrite.set(paths.history(), RecordCodec.write(complete), version)));
     }
 }
