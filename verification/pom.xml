@@ -17,6 +17,7 @@
     <module>support</module>
     <module>faults/simulator</module>
     <module>integration</module>
+    <module>compatibility/boot3-starter</module>
   </modules>
 
   <properties>
