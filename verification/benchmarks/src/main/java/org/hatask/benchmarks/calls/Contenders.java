@@ -35,7 +35,7 @@ enum Contenders {
     HAZELCAST("Hazelcast", HazelcastCalls::new, HazelcastCalls.JAVA_OPTIONS),
     TLS_ECHO("TLS echo", TlsEchoCalls::new);
 
-    /** On two cores, the common pool has one thread. {@code CompletableFuture} and Hazelcast then start a thread for each callback instead. */
+    /** On two cores, the common pool has one thread, which would limit a peer that completes its calls there. */
     private static final String COMMON_POOL = "-Djava.util.concurrent.ForkJoinPool.common.parallelism="
             + Math.max(3, Runtime.getRuntime().availableProcessors() - 1);
 
