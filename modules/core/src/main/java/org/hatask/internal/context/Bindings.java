@@ -1,6 +1,7 @@
 package org.hatask.internal.context;
 
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,10 @@ public record Bindings(List<Binding> all) {
     /** The bindings of the current thread's completion. Has none inside a callback, which is the application's code. */
     private static final ScopedValue<Bindings> COMPLETION = ScopedValue.newInstance();
 
-    /** @param value null if the work must see no value */
+    /** The bindings at the creation of the {@code Mono} whose call the current thread dispatches or completes. */
+    private static final ScopedValue<Bindings> MONO = ScopedValue.newInstance();
+
+    /** One scoped value. A value of null means that the work must see none. */
     public record Binding(
             ScopedValue<@Nullable Object> key, @Nullable Object value) {
 
@@ -39,7 +43,7 @@ public record Bindings(List<Binding> all) {
         return COMPLETION.orElse(NONE);
     }
 
-    /** Returns whether the current thread runs a completion, and no callback. Such a thread holds no lock of the application. */
+    /** Returns whether the current thread runs a completion, and no callback. */
     public static boolean isInCompletion() {
         return !ofCompletion().all.isEmpty();
     }
@@ -51,12 +55,18 @@ public record Bindings(List<Binding> all) {
 
     /** Lets the call of a subscriber have each of these values that the application has not bound on the subscribing thread. */
     public <A, R> Function<A, R> asFallback(Function<A, R> call) {
-        return all.isEmpty() ? call : argument -> unlessRebound().call(() -> call.apply(argument));
+        return all.isEmpty()
+                ? call
+                : argument -> unlessRebound().carrier(NONE).where(MONO, this).call(() -> call.apply(argument));
     }
 
-    /** Ignores the bindings of a completion, because an operator such as {@code concatMap} subscribes in that of the previous call. */
+    /**
+     * Ignores the bindings of a completion, because {@code concatMap} subscribes in that of the previous call. The exception is a
+     * completion of the same {@code Mono}, in which {@code retry} subscribes again.
+     */
+    @SuppressWarnings("ReferenceEquality") // Each Mono has its own instance.
     private Bindings unlessRebound() {
-        List<Binding> completion = ofCompletion().all;
+        List<Binding> completion = MONO.orElse(NONE) == this ? List.of() : ofCompletion().all;
         Predicate<Binding> isRebound = binding -> binding.key.isBound()
                 && binding.key.get() != null
                 && completion.stream().noneMatch(made -> made.key.equals(binding.key) && made.isCurrent());
@@ -78,13 +88,9 @@ public record Bindings(List<Binding> all) {
         });
     }
 
-    /** Runs a completion with the values bound. */
-    public void runCompletion(Runnable completion) {
-        if (all.isEmpty()) {
-            completion.run();
-        } else {
-            carrier(this).run(completion);
-        }
+    /** Returns an executor that runs the completions of the call that the current thread makes, each on its submitting thread. */
+    public Executor completions() {
+        return all.isEmpty() ? Runnable::run : carrier(this).where(MONO, MONO.orElse(NONE))::run;
     }
 
     private ScopedValue.Carrier carrier(Bindings completion) {

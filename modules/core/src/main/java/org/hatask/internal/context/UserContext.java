@@ -43,7 +43,7 @@ public final class UserContext implements CallerContext {
     private final boolean enabled;
 
     /** The user of the {@code Mono} whose call the current thread is dispatching. */
-    private final ThreadLocal<@Nullable Optional<Authentication>> subscriber = new ThreadLocal<>();
+    private final ScopedValue<Optional<Authentication>> subscriber = ScopedValue.newInstance();
 
     /**
      * @param beans the application's beans, which are looked up at their first use
@@ -141,8 +141,7 @@ public final class UserContext implements CallerContext {
     }
 
     private @Nullable Authentication callingUser() {
-        Optional<Authentication> reactiveUser = subscriber.get();
-        return reactiveUser != null ? reactiveUser.orElse(null) : currentUser();
+        return subscriber.isBound() ? subscriber.get().orElse(null) : currentUser();
     }
 
     private @Nullable Authentication currentUser() {
@@ -257,14 +256,8 @@ public final class UserContext implements CallerContext {
     }
 
     private Function<ContextView, Mono<?>> callAs(@Nullable Authentication user, Function<ContextView, Mono<?>> call) {
-        return context -> {
-            subscriber.set(Optional.ofNullable(user));
-            try {
-                return call.apply(context);
-            } finally {
-                subscriber.remove();
-            }
-        };
+        return context ->
+                ScopedValue.where(subscriber, Optional.ofNullable(user)).call(() -> call.apply(context));
     }
 
     /** Passes on the user itself and not a copy, because the callback is the caller's own code. */

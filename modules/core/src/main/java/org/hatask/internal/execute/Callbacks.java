@@ -41,14 +41,14 @@ public final class Callbacks {
     public Executor forCurrentCaller(@Nullable String captured) {
         int depth = Nesting.depthOfNextCall();
         Runnable restore = callerContext.captureForCompletion(captured);
-        Bindings bindings = callerContext.captureBindings();
+        Executor completions = callerContext.captureBindings().completions();
         TraceContext trace = TraceContext.current();
         Executor continuation = observer.inCurrentTrace(job -> threads.execute(() -> {
             try {
                 restore.run();
             } finally {
                 // The job completes a future, so it runs even if an accessor of the application has thrown an Error.
-                runAt(depth, () -> bindings.runCompletion(job));
+                runAt(depth, () -> completions.execute(job));
             }
         }));
         // The span of a Java agent is no observation.

@@ -28,7 +28,7 @@ public class ContextFuture<T extends @Nullable Object> extends CompletableFuture
 
     private final @Nullable Callbacks callbacks;
 
-    /** Null until a thread waits. Shared by all waits, because a wait that times out cannot remove its handler. */
+    /** Shared by the waits since the last callback was attached, because a wait that times out cannot remove its handler. */
     private volatile @Nullable CompletableFuture<Boolean> done;
 
     /** @param callbacks null if all callbacks keep the context of the call */
@@ -80,8 +80,15 @@ public class ContextFuture<T extends @Nullable Object> extends CompletableFuture
 
     @Override
     public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-        if (!isDone()) {
-            done().get(timeout, unit);
+        try {
+            if (!isDone()) {
+                done().get(timeout, unit);
+            }
+        } catch (TimeoutException e) {
+            // A slow callback can delay the signal.
+            if (!isDone()) {
+                throw e;
+            }
         }
         return super.get(timeout, unit);
     }
@@ -93,7 +100,9 @@ public class ContextFuture<T extends @Nullable Object> extends CompletableFuture
             return shared;
         }
         CompletableFuture<Boolean> created = new CompletableFuture<>();
-        handleWithoutContext((_, _) -> created.complete(true));
+        // The executor is the signal, and drops the handler. A handler that ran here would run the pending callbacks
+        // too.
+        super.handleAsync((_, _) -> true, _ -> created.complete(true));
         done = created;
         return created;
     }
@@ -344,6 +353,8 @@ public class ContextFuture<T extends @Nullable Object> extends CompletableFuture
     }
 
     private @Nullable CallbackContext attacher() {
+        // The JDK runs the latest callback first, and a later wait must not wait for this one.
+        done = null;
         return callbacks == null ? null : callbacks.captureForCallback();
     }
 

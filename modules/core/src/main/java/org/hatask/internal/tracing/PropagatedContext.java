@@ -93,7 +93,7 @@ public final class PropagatedContext implements CallerContext {
 
     /** Looks up the scoped values at the start, and refuses a thread-local with the key of one of them. */
     public void prepare() {
-        scopedBeans.forEach(scoped -> scoped.bean().get());
+        scopedBeans.forEach(ScopedBean::read);
         for (ThreadLocalValue threadLocal : threadLocals.get()) {
             String key = threadLocal.key();
             if (scopedBeans.stream().anyMatch(bean -> bean.key().equals(key))) {
@@ -244,8 +244,10 @@ public final class PropagatedContext implements CallerContext {
                 throw new HaTaskRejectedException(
                         "Task " + taskName + " was not started, because " + name + " cannot be copied: "
                                 + e.getMessage()
-                                + ". For a context value, only the application's packages count, and not the signature. You can also"
-                                + " register an accessor that converts the value to a string.",
+                                + ". For a context value, only the application's packages count, and not the signature. You can also "
+                                + (registered instanceof ScopedBean
+                                        ? "bind an id instead, or remove the bean if no task needs the value."
+                                        : "register an accessor that converts the value to a string."),
                         taskName,
                         null);
             }
@@ -380,7 +382,7 @@ public final class PropagatedContext implements CallerContext {
         } catch (RuntimeException e) {
             log.warn(
                     "The caller's context cannot be copied, so the future of HaTasks.result(…) completes without it."
-                            + " Check the registered ThreadLocalAccessors, and the length of their values",
+                            + " Check that the registered values can be copied, and their length",
                     e);
             return "";
         }
@@ -464,7 +466,8 @@ public final class PropagatedContext implements CallerContext {
         // Name only the type of the exception, because its message could contain the value.
         String problem = describe(registered.key()) + " cannot be set ("
                 + cause.getClass().getName() + ")";
-        String remedy = "Check that its ThreadLocalAccessor accepts the value, and that all nodes use the same type";
+        String remedy =
+                "Check that all nodes use the same type, and that a ThreadLocalAccessor with this key accepts the value";
         if (required && !registered.belongsToFramework()) {
             throw new HaException("The task was not executed, because " + problem + ". " + remedy + ".", cause);
         }

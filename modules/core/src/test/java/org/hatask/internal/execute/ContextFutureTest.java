@@ -1,7 +1,9 @@
 package org.hatask.internal.execute;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNullPointerException;
+import static org.awaitility.Awaitility.await;
 
 import io.micrometer.context.ContextRegistry;
 import io.micrometer.context.integration.Slf4jThreadLocalAccessor;
@@ -16,6 +18,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.internal.attempt.TaskObserver;
@@ -278,5 +284,41 @@ class ContextFutureTest {
         become("bob", "birch");
 
         assertThatNullPointerException().isThrownBy(() -> future.thenApply(null));
+    }
+
+    @Test
+    void aThreadThatStartsToWaitDuringTheCompletionRunsNoCallback() {
+        try (ExecutorService completer = Executors.newSingleThreadExecutor()) {
+            for (int i = 0; i < 5_000; i++) {
+                CompletableFuture<String> shared = new ContextFuture<>(null);
+                var threads = Stream.generate(() -> shared.thenApply(_ -> Thread.currentThread()))
+                        .limit(8)
+                        .toList();
+                completer.execute(() -> shared.complete("done"));
+                for (int spins = i % 500; spins > 0; spins--) {
+                    Thread.onSpinWait();
+                }
+
+                shared.join();
+
+                assertThat(threads).extracting(CompletableFuture::join).doesNotContain(Thread.currentThread());
+            }
+        }
+    }
+
+    @Test
+    void aWaitAfterATimeoutDoesNotWaitForACallbackThatWasAttachedMeanwhile() {
+        assertThatExceptionOfType(TimeoutException.class).isThrownBy(() -> future.get(1, TimeUnit.NANOSECONDS));
+        CompletableFuture<Void> hasJoined = new CompletableFuture<>();
+        future.thenRun(hasJoined::join);
+        Thread waiter = Thread.ofPlatform().daemon().start(() -> {
+            future.join();
+            hasJoined.complete(null);
+        });
+        await().atMost(PATIENCE).until(() -> waiter.getState() == Thread.State.WAITING);
+
+        Thread.ofPlatform().daemon().start(() -> future.complete("done"));
+
+        assertThat(hasJoined).succeedsWithin(PATIENCE);
     }
 }

@@ -331,4 +331,15 @@ class ScopedValuesTest {
         assertThat(results.join()).containsExactly("ash", "birch");
         assertThat(chained.join()).isEqualTo("ash");
     }
+
+    @Test
+    void aMonoThatIsSubscribedAgainKeepsTheValueOfItsSubscriber() {
+        gate = new CountDownLatch(1);
+        Mono<String> ofAsh = as("ash", desk::mono);
+        var results = as("birch", () -> ofAsh.repeat(1).collectList().toFuture());
+
+        gate.countDown();
+
+        assertThat(results.join()).containsExactly("birch", "birch");
+    }
 }
