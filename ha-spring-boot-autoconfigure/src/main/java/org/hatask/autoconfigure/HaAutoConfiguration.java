@@ -33,7 +33,6 @@ import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.intercept.AdviceOrderPostProcessor;
 import org.hatask.internal.intercept.HaTaskBeanPostProcessor;
-import org.hatask.internal.intercept.InProcessCacheWarning;
 import org.hatask.internal.intercept.TaskRegistrar;
 import org.hatask.internal.lifecycle.LocalCluster;
 import org.hatask.internal.masteronly.MasterComponents;
@@ -131,13 +130,6 @@ public class HaAutoConfiguration {
                 beans.getBean(HaProperties.class).standalone(),
                 () -> Transaction.isOpen() || Transaction.isIgnored(),
                 beans.getBeanClassLoader());
-    }
-
-    @Bean
-    static InProcessCacheWarning haInProcessCacheWarning(
-            ConfigurableListableBeanFactory beans, ConfigurableEnvironment environment) {
-        return new InProcessCacheWarning(
-                beans, () -> beans.getBean(Engine.class).tasks(), HaDefaults.isStandalone(environment));
     }
 
     @Bean

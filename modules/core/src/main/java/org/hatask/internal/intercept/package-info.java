@@ -1,5 +1,5 @@
 /**
- * Finds the tasks in the application's beans, adds the interceptor to these beans, and warns about in-process caches.
+ * Finds the tasks in the application's beans, and adds the interceptor to these beans.
  * The interceptor checks the caller, and passes a call to the dispatcher or to the durable tasks.
  */
 @NullMarked
