@@ -141,6 +141,7 @@ class ClassPathsTest {
                         "--management.endpoint.ha.access=unrestricted",
                         // The application has no message broker.
                         "--management.health.jms.enabled=false",
+                        "--spring.jpa.open-in-view=false",
                         "--ha.cluster=" + directory.getFileName(),
                         "--ha.node.host=127.0.0.1",
                         "--ha.console.enabled=true",
