@@ -254,6 +254,15 @@ public final class TaskDefinitionFactory {
                     "has a control character in its task name '" + OneLine.of(task.name()) + "'.",
                     "Set @HaTask(name) to a name without line breaks, invisible characters and halves of surrogate pairs.");
         }
+        if (placeholders.apply(task.annotation().name()).isBlank()
+                && task.beanName().matches(".*#[1-9][0-9]*")) {
+            throw task.invalid(
+                    "takes its task name from the bean name '" + task.beanName() + "'. Spring numbers such beans in the"
+                            + " order of their registration, so another release could run this bean's tasks on another bean.",
+                    "Give each of these beans a name of its own, also the one that ends in #0. If tasks are stored under"
+                            + " the old names, let them finish first, or give each bean a subclass that overrides the"
+                            + " method with the old name, such as @HaTask(name = \"" + task.name() + "\").");
+        }
         Signature signature = Signature.read(task, format);
         Role role = roles.apply(task.declaredRole());
         Placement placement = Placement.read(task, signature.resultType(), role, defaultBalance, partitions);
