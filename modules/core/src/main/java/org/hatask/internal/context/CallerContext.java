@@ -65,8 +65,8 @@ public interface CallerContext {
     }
 
     /**
-     * Names the user or a value that two results of {@link #captureForStore} both have, and in which they differ. The MDC and an
-     * anonymous user are no conflict.
+     * Names the user or a value that two results of {@link #captureForStore} both have, and in which they differ. The MDC, a
+     * framework's value and an anonymous user are no conflict.
      *
      * @return a phrase such as {@code the context value 'tenant'}, which never contains the value
      */
@@ -80,7 +80,8 @@ public interface CallerContext {
     }
 
     /**
-     * Deserializes the captured values that the task must not run without, and sets none of them. Throws nothing.
+     * Deserializes the captured values that the task must not run without, and sets none of them. A value that this node has not
+     * registered is unreadable. Throws nothing.
      *
      * @return a phrase without a final period that names the first unreadable value and the reason
      */

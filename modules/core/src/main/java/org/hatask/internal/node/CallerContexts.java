@@ -24,14 +24,13 @@ record CallerContexts(CallerContext context, PropagatedContext values, List<Call
 
     static CallerContexts detect(EngineSettings settings, ConfigurableListableBeanFactory beans) {
         ClassLoader loader = Objects.requireNonNull(beans.getBeanClassLoader());
-        List<ScopedBean> scopedBeans = ScopedBean.findAll(beans);
         boolean hasRegistry = isPresent("io.micrometer.context.ContextRegistry");
         PropagatedContext values = new PropagatedContext(
-                scopedBeans,
+                ScopedBean.findAll(beans),
                 hasRegistry ? ThreadLocalValue::findAll : List::of,
                 settings.applicationPackages(),
                 loader);
-        CallerContext context = hasRegistry || !scopedBeans.isEmpty() ? values : CallerContext.NONE;
+        CallerContext context = values;
         List<CallerCheck> checks = List.of();
         if (ClassUtils.isPresent(PageHelperSupport.HOLDER, loader)) {
             PageHelperSupport paging = new PageHelperSupport(loader);

@@ -58,8 +58,6 @@ public final class PropagatedContext implements CallerContext {
             "org.springframework.security.core.context.SecurityContext",
             "org.springframework.web.context.request.RequestAttributes");
 
-    private static final int MAX_UNKNOWN_KEYS = 100;
-
     private static final String MDC_KEY = ThreadLocalValue.MDC_KEY;
 
     private static final String INVALID = "the caller's context cannot be read: the data is too long or no JSON object";
@@ -69,7 +67,6 @@ public final class PropagatedContext implements CallerContext {
     private final StateFormat.Values stateFormat;
     private final List<Class<?>> frameworkTypes;
     private final Set<String> loggedUnsupportedKeys = ConcurrentHashMap.newKeySet();
-    private final Set<String> loggedUnknownKeys = ConcurrentHashMap.newKeySet();
     private final Set<String> loggedUnclearedKeys = ConcurrentHashMap.newKeySet();
 
     /**
@@ -81,8 +78,8 @@ public final class PropagatedContext implements CallerContext {
             Supplier<List<ThreadLocalValue>> threadLocals,
             Collection<String> packages,
             ClassLoader loader) {
-        this.stateFormat = StateFormat.writingFormat1(MAX_LENGTH, packages)
-                .values(Map.of("value", Object.class), loader, List.of());
+        this.stateFormat =
+                new StateFormat(MAX_LENGTH, packages).values(Map.of("value", Object.class), loader, List.of());
         this.scopedBeans = scopedBeans;
         this.threadLocals = threadLocals;
         this.frameworkTypes = FRAMEWORK_TYPES.stream()
@@ -166,15 +163,25 @@ public final class PropagatedContext implements CallerContext {
         }
         return first.properties().stream()
                 .map(Map.Entry::getKey)
-                .filter(key -> !key.equals(MDC_KEY) && second.has(key) && !areEqual(first.get(key), second.get(key)))
+                .filter(key -> second.has(key) && !isFrameworkKey(key) && !areEqual(first.get(key), second.get(key)))
                 .findFirst()
                 .map(PropagatedContext::describe);
     }
 
-    /** Also compares the deserialized values, because equal sets can differ in their order. */
+    private boolean isFrameworkKey(String key) {
+        return RegisteredValue.isFrameworkKey(key)
+                || registeredValues().stream().anyMatch(value -> value.key().equals(key) && value.belongsToFramework());
+    }
+
+    /** The texts of equal values can differ: in the order of a set, or because another release has written one of them. */
     private boolean areEqual(JsonNode first, JsonNode second) {
+        if (first.equals(second)) {
+            return true;
+        }
         try {
-            return first.equals(second) || Objects.deepEquals(deserialize(first), deserialize(second));
+            Object one = deserialize(first);
+            Object other = deserialize(second);
+            return Objects.deepEquals(one, other) || serialize(one).equals(serialize(other));
         } catch (ValueCodecException | RuntimeException e) {
             return false;
         }
@@ -190,7 +197,7 @@ public final class PropagatedContext implements CallerContext {
             return Optional.of(INVALID);
         }
         for (RegisteredValue registered : registeredValues()) {
-            JsonNode value = values.get(registered.key());
+            JsonNode value = values.remove(registered.key());
             if (value != null && registered.isCopied() && !registered.belongsToFramework()) {
                 try {
                     deserialize(value);
@@ -199,15 +206,25 @@ public final class PropagatedContext implements CallerContext {
                 }
             }
         }
-        return Optional.empty();
+        return findMissingAccessor(values);
+    }
+
+    /** @param unregistered the captured values that this node has not registered */
+    private static Optional<String> findMissingAccessor(ObjectNode unregistered) {
+        return unregistered.propertyNames().stream()
+                .filter(key -> !RegisteredValue.isFrameworkKey(key))
+                .findFirst()
+                .map(key -> "this node has no ScopedValue bean and no ThreadLocalAccessor for " + describe(key)
+                        + ". Register it on all nodes before they start, and keep it until its tasks have finished");
     }
 
     /** Returns null if the text is empty or invalid. */
     private static @Nullable ObjectNode parse(String captured) {
+        // A user follows a tab. It reaches this class if only the caller's node has Spring Security.
+        int tab = captured.indexOf('\t');
+        String text = tab < 0 ? captured : tab == 0 ? "{}" : captured.substring(0, tab);
         try {
-            return !captured.isEmpty()
-                            && captured.length() <= MAX_LENGTH
-                            && JSON.readTree(captured) instanceof ObjectNode values
+            return !text.isEmpty() && text.length() <= MAX_LENGTH && JSON.readTree(text) instanceof ObjectNode values
                     ? values
                     : null;
         } catch (JacksonException | NumberFormatException e) {
@@ -329,17 +346,8 @@ public final class PropagatedContext implements CallerContext {
             }
         }
         scopedBeans.forEach(bean -> values.remove(bean.key()));
-        values.propertyNames().forEach(this::warnOfMissingAccessor);
-    }
-
-    /** Only warns, because the tasks would otherwise wait for ever after a release has removed an accessor. */
-    private void warnOfMissingAccessor(String key) {
-        if (loggedUnknownKeys.size() < MAX_UNKNOWN_KEYS && loggedUnknownKeys.add(key)) {
-            log.warn(
-                    "Tasks run without {} of their callers, because this node has no accessor and no ScopedValue bean with"
-                            + " that key. If they need the value, register it on all nodes. This is logged once",
-                    describe(key));
-        }
+        findMissingAccessor(values)
+                .ifPresent(problem -> log.warn("A failure handler or a callback lacks a value, because {}", problem));
     }
 
     @Override

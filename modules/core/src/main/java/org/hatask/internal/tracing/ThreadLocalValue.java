@@ -21,17 +21,6 @@ public record ThreadLocalValue(ThreadLocalAccessor<Object> accessor) implements 
     private static final List<String> PACKAGES_NOT_COPIED =
             List.of("org.springframework.security.", "io.micrometer.tracing.", "io.sentry.");
 
-    /** The package of the registry is not listed, because the registry creates the accessor for a thread-local of the application. */
-    private static final List<String> FRAMEWORK_PACKAGES = List.of(
-            "org.springframework.",
-            "io.micrometer.context.integration.",
-            "io.micrometer.observation.",
-            "io.opentelemetry.",
-            "io.grpc.",
-            "com.linecorp.armeria.",
-            "com.netflix.graphql.",
-            "org.apache.logging.");
-
     /** Returns the thread-locals that Micrometer's global registry has now. */
     public static List<ThreadLocalValue> findAll() {
         return findAll(ContextRegistry.getInstance());

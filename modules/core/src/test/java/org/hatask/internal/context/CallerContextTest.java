@@ -208,17 +208,63 @@ class CallerContextTest {
     }
 
     @Test
-    void aKeyWithoutAnAccessorDoesNotStopATask() {
-        context.restoreFromStore(WORK, "{\"removed\":\"x\",\"tenant\":\"ash\"}");
+    void aKeyWithoutAnAccessorMakesATaskUnreadableButNotAFailureHandler() {
+        String captured = "{\"removed\":\"x\",\"tenant\":\"ash\"}";
 
+        assertThat(context.findUnreadable(WORK, captured).orElseThrow())
+                .contains("no ThreadLocalAccessor for the context value 'removed'", "on all nodes");
+        assertThat(context.findUnreadable(HANDLER, captured)).isEmpty();
+        context.restoreFromStore(HANDLER, captured);
         assertThat(TENANT.get()).isEqualTo("ash");
     }
 
     @Test
-    void aFailureHandlerAFrameworkAndAKeyWithoutAnAccessorNeedNoReadableValue() {
+    void theMdcAndTheKeysOfFrameworksNeedNoAccessorAndAreNoConflict() {
+        registry.removeThreadLocalAccessor(Slf4jThreadLocalAccessor.KEY);
+        String captured = """
+                {"cp.slf4j":{"id":"1"},"org.springframework.Holder.KEY":"1","interface io.grpc.Call":"1"}""";
+
+        assertThat(context.findUnreadable(WORK, captured)).isEmpty();
+        assertThat(context.findConflict(captured, captured.replace('1', '2'))).isEmpty();
+    }
+
+    @Test
+    void aNodeWithoutSpringSecurityIgnoresTheUser() {
+        CallerContext bare =
+                new PropagatedContext(List.of(), List::of, List.of(), getClass().getClassLoader());
+
+        assertThat(bare.findUnreadable(WORK, stored("ann", null))).isEmpty();
+        assertThat(bare.findUnreadable(WORK, stored("ann", "ash")).orElseThrow())
+                .contains("'tenant'");
+    }
+
+    /** Has no {@code equals}. */
+    static class Shop {
+
+        final String id;
+        String note;
+
+        Shop(String id) {
+            this.id = id;
+        }
+    }
+
+    @Test
+    void aValueWithoutEqualsIsComparedByItsStateAlsoAfterAChangeOfItsClass() {
+        String ash = stored(null, new Shop("ash"));
+        String olderAsh = ash.replace("note", "removed");
+
+        assertThat(olderAsh).isNotEqualTo(ash);
+        assertThat(context.findConflict(ash, stored("ann", new Shop("ash")))).isEmpty();
+        assertThat(context.findConflict(ash, olderAsh)).isEmpty();
+        assertThat(context.findConflict(olderAsh, stored(null, new Shop("birch"))))
+                .isPresent();
+    }
+
+    @Test
+    void aFailureHandlerAndAFrameworkNeedNoReadableValue() {
         assertThat(context.findUnreadable(HANDLER, "{\"tenant\":[]}")).isEmpty();
-        assertThat(context.findUnreadable(WORK, "{\"cp.slf4j\":[],\"removed\":[]}"))
-                .isEmpty();
+        assertThat(context.findUnreadable(WORK, "{\"cp.slf4j\":[]}")).isEmpty();
         assertThat(context.findUnreadable(WORK, stored("ann", null))).isEmpty();
     }
 }

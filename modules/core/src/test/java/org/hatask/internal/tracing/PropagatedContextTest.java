@@ -65,10 +65,17 @@ class PropagatedContextTest {
     }
 
     @Test
-    void anSqlDateHasTheFormThatFormat1Reads() {
+    void anSqlDateInTheFormOfOlderFormatsIsReadAndIsNoConflict() {
         value.set(new java.sql.Date(5));
+        String captured = context.capture("task");
+        String older = captured.replaceFirst("\\[5,[^]]+]", "[5]");
+        value.remove();
 
-        assertThat(context.capture("task")).contains("[5]");
+        context.restore(older);
+
+        assertThat(older).isNotEqualTo(captured);
+        assertThat(value.get()).isEqualTo(new java.sql.Date(5));
+        assertThat(context.findConflict(older, captured)).isEmpty();
     }
 
     @Test
