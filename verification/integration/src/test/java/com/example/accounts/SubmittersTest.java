@@ -18,9 +18,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.Delivery;
@@ -64,6 +69,7 @@ class SubmittersTest {
     private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
     private static final BlockingQueue<String> SEEN = new LinkedBlockingQueue<>();
     private static final String ANONYMOUS = "anonymousUser";
+    private static final String TENANT_DIFFERS = "'submitters.tenant' differs from that of the earlier task";
 
     /** Equal by its id, like many entities. */
     record Payment(int id, int cents) {
@@ -474,6 +480,116 @@ class SubmittersTest {
             MDC.put("request", "2");
             assertThat(payNothing("bob", "ash").submit().id()).isEqualTo(first);
         });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theKeyOfAnotherTenantIsRefusedForTheSameUserAndForNone(Write write) {
+        for (String user : Arrays.asList("admin", ANONYMOUS, null)) {
+            String own = key + user;
+            DurableTask first = statement(user, "ash").idempotencyKey(own).submit();
+            TaskSubmission duplicate = statement(user, "birch").idempotencyKey(own);
+            TaskSubmission other = statement(user, "birch").idempotencyKey(own + "/other");
+
+            run(write, () -> {
+                assertRefused(duplicate::submit, TENANT_DIFFERS);
+                assertRefused(() -> duplicate.submitReactive().block(), TENANT_DIFFERS);
+                assertRefused(() -> tasks.submitAll(List.of(other, duplicate)), TENANT_DIFFERS);
+                MDC.put("request", "repeated");
+                assertThat(List.of(
+                                statement(user, "ash").idempotencyKey(own).submit(),
+                                statement(user, null).idempotencyKey(own).submit(),
+                                statement(user, "birch")
+                                        .sharedIdempotencyKey(own)
+                                        .submit()))
+                        .map(DurableTask::id)
+                        .containsOnly(first.id());
+            });
+
+            assertThat(tasks.find("statement", own + "/other")).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aTenantCannotReplaceTheTaskOfAnother(Write write) {
+        DurableTask first = replacing("ash").startAfter(Duration.ofDays(1)).submit();
+        TaskSubmission other = statement(null, "birch").idempotencyKey(key + "/other");
+
+        run(write, () -> {
+            assertRefused(replacing("birch")::submit, TENANT_DIFFERS);
+            assertRefused(() -> tasks.submitAll(List.of(other, replacing("birch"))), TENANT_DIFFERS);
+            MDC.put("request", "later");
+            replacing("ash").submit();
+        });
+
+        assertThat(resultOf(first)).isEqualTo("null@ash");
+        assertThat(tasks.find("statement", key + "/other")).isEmpty();
+        assertRefused(() -> run(write, replacing("birch")::submit), TENANT_DIFFERS);
+        assertThat(resultOf(replacing("birch").sharedIdempotencyKey(key).submit()))
+                .isEqualTo("null@birch");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void twoTenantsOfOneKeyAreRefusedInOneListAndInOneTransaction(Write write) {
+        TaskSubmission ash = statement(null, "ash").idempotencyKey(key);
+        TaskSubmission birch = statement(null, "birch").idempotencyKey(key);
+
+        run(write, () -> {
+            assertRefused(() -> tasks.submitAll(List.of(ash, birch)), TENANT_DIFFERS);
+            assertRefused(() -> tasks.submitAll(List.of(replacing("ash"), replacing("birch"))), TENANT_DIFFERS);
+            replacing("birch").submit();
+            assertRefused(replacing("ash")::submit, TENANT_DIFFERS);
+            assertRefused(() -> tasks.submitAll(List.of(ash)), TENANT_DIFFERS);
+        });
+
+        assertThat(resultOf(tasks.find("statement", key).orElseThrow())).isEqualTo("null@birch");
+    }
+
+    @Test
+    void aReplacementWhoseKeyAnotherTenantTakesBeforeTheCommitIsRefusedAfterIt() {
+        assertRefused(
+                () -> run(Write.AFTER_COMMIT, () -> {
+                    replacing("birch").submit();
+                    onAnotherThread(() -> replacing("ash").submit());
+                }),
+                TENANT_DIFFERS);
+
+        assertThat(resultOf(tasks.find("statement", key).orElseThrow())).isEqualTo("null@ash");
+    }
+
+    @Test
+    void oneOfTwoConcurrentTenantsGetsTheKey() throws Exception {
+        for (int round = 0; round < 20; round++) {
+            String raced = key + round;
+            boolean replaces = round % 2 == 0;
+            CyclicBarrier start = new CyclicBarrier(2);
+            List<Callable<String>> submitters = Stream.of("ash", "birch")
+                    .<Callable<String>>map(tenant -> () -> {
+                        TaskSubmission submission = statement(null, tenant).idempotencyKey(raced);
+                        start.await();
+                        try {
+                            (replaces ? submission.replaceWaiting() : submission).submit();
+                            return "null@" + tenant;
+                        } catch (HaTaskRejectedException _) {
+                            return "refused";
+                        }
+                    })
+                    .toList();
+
+            try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+                assertThat(threads.invokeAll(submitters))
+                        .map(Future::resultNow)
+                        .containsExactlyInAnyOrder(
+                                "refused",
+                                resultOf(tasks.find("statement", raced).orElseThrow()));
+            }
+        }
+    }
+
+    private TaskSubmission replacing(String tenant) {
+        return statement(null, tenant).idempotencyKey(key).replaceWaiting();
     }
 
     private TaskSubmission payNothing(String user, String tenant) {

@@ -261,7 +261,9 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             return insert.apply(records);
         }
         records.forEach(store::requireStorable);
-        owners.checkAhead(records, store);
+        if (records.size() > 1) {
+            owners.checkAhead(records, store);
+        }
         List<TaskRecord> stored = new ArrayList<>();
         List<TaskRecord> series = new ArrayList<>();
         for (NewTask task : tasks) {
@@ -269,7 +271,10 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
             if (task.replacesWaiting()) {
                 stored.addAll(insert.apply(series));
                 series = new ArrayList<>();
-                stored.add(hasPlaceholders ? store.replacePlaceholderAndWaiting(record) : store.replaceWaiting(record));
+                stored.add(
+                        hasPlaceholders
+                                ? store.replacePlaceholderAndWaiting(record, owners)
+                                : store.replaceWaiting(record, owners));
             } else {
                 series.add(record);
             }

@@ -3,7 +3,7 @@ package org.hatask.internal.durable.model;
 import java.util.Optional;
 
 /**
- * Decides whether a submission may receive the <em>owner</em> of its idempotency key, which is the earlier task with that key. The methods
+ * Decides whether a submission may receive or replace the <em>owner</em> of its idempotency key, which is the earlier task with that key. The methods
  * may run again after a rollback, and may not call the store.
  */
 public interface DuplicateCheck {

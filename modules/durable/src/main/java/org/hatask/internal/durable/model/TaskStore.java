@@ -189,8 +189,14 @@ public interface TaskStore extends AutoCloseable {
      *
      * @param task a record with a new id
      * @return the stored record that now owns the idempotency key
+     * @throws org.hatask.HaTaskRejectedException if the check refuses the task, with the same effects as in {@link #submit}
      */
-    TaskRecord replaceWaiting(TaskRecord task);
+    TaskRecord replaceWaiting(TaskRecord task, DuplicateCheck check);
+
+    /** Replaces any owner. */
+    default TaskRecord replaceWaiting(TaskRecord task) {
+        return replaceWaiting(task, DuplicateCheck.NONE);
+    }
 
     /**
      * Deletes the {@linkplain Transitions#placeholder placeholders} of the tasks and {@linkplain #submit submits} the tasks, in one
@@ -199,7 +205,7 @@ public interface TaskStore extends AutoCloseable {
     List<TaskRecord> replacePlaceholders(List<TaskRecord> tasks, DuplicateCheck check);
 
     /** Works like {@link #replacePlaceholders}, but stores the task like {@link #replaceWaiting}. */
-    TaskRecord replacePlaceholderAndWaiting(TaskRecord task);
+    TaskRecord replacePlaceholderAndWaiting(TaskRecord task, DuplicateCheck check);
 
     /** Deletes the placeholders with these ids, unless they were cancelled or claimed. */
     void deletePlaceholders(List<String> ids);

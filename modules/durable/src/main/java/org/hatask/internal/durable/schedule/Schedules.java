@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.HaSchedule;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
@@ -108,6 +109,7 @@ public final class Schedules {
         Change change = (stored.isEmpty() ? insert.get() : store.changeFound(wanted.identity(), rule))
                 .or(insert)
                 .orElseThrow(() -> notChanged(wanted.identity()));
+        requireNoConflict(change.schedule(), wanted);
         if (stored.isPresent() && !replace(stored.get(), wanted).equals(stored.get())) {
             Schedule.Identity identity = wanted.identity();
             afterCommit(() -> log.info("Schedule {} now has this timing: {}", identity, timing));
@@ -119,6 +121,7 @@ public final class Schedules {
     public HaSchedule preview(CheckedCall call, String context, String id, Timing timing) {
         Schedule wanted = newSchedule(call, context, id, timing);
         Optional<Schedule> stored = findActive(call.task().name(), id);
+        stored.ifPresent(existing -> requireNoConflict(existing, wanted));
         return view(stored.map(existing -> replace(existing, wanted)).orElse(wanted))
                 .schedule();
     }
@@ -134,10 +137,34 @@ public final class Schedules {
                 .withFirstTime(now);
     }
 
-    /** Applies the wanted settings. A removed schedule starts anew, but waits for its last run and repeats no time. */
+    private Optional<String> findConflict(Schedule existing, Schedule wanted) {
+        return node.callerContext()
+                .findValueConflict(
+                        wanted.template().values(), existing.template().values());
+    }
+
+    private void requireNoConflict(Schedule existing, Schedule wanted) {
+        findConflict(existing, wanted).ifPresent(value -> {
+            throw new HaTaskRejectedException(
+                    "Schedule " + wanted.identity() + " is not changed, because " + value + " differs from the stored"
+                            + " one. Put the value, such as the tenant, into the id. To change the value, call"
+                            + " remove(…) first. If it only identifies a request, pass it in the MDC with Micrometer's"
+                            + " Slf4jThreadLocalAccessor instead, or leave it out of equals().",
+                    wanted.identity().task(),
+                    null);
+        });
+    }
+
+    /**
+     * Applies the wanted settings, unless their values conflict with the stored ones: a rule of the store must not throw. A removed
+     * schedule starts anew, but waits for its last run and repeats no time.
+     */
     private Schedule replace(Schedule existing, Schedule wanted) {
         Instant now = wanted.createdAt();
         if (existing.isActive()) {
+            if (findConflict(existing, wanted).isPresent()) {
+                return existing;
+            }
             // A put during the application's startup has no tenant, and must not erase the stored one.
             String values = node.callerContext()
                     .merge(

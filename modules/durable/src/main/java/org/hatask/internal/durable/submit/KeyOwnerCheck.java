@@ -18,9 +18,9 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.StoredContext;
 
 /**
- * Refuses a duplicate that would give one user the result of another, or would drop the user's work for that of another. Duplicates of one
- * user are never compared, because a redelivery may have other arguments, such as its time of arrival, and other registered values,
- * such as the id of its request.
+ * Refuses a duplicate that would give one tenant or user the result of another, or would drop their work for that of another. A duplicate
+ * or a replacement must not differ from the owner in a registered value. The arguments of one user are never compared, because a
+ * redelivery may have others, such as its time of arrival.
  *
  * @param submissions the submissions of one request that have an idempotency key, by the id of their record
  */
@@ -53,10 +53,7 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
             }
             List<String> identity = List.of(record.task(), key);
             TaskRecord first = firsts.computeIfAbsent(identity, any -> record);
-            if (submission.options().replacesWaiting()) {
-                replacements.put(identity, record);
-            } else if (!submission.options().sharesKey()
-                    && userOf(record.context()).isPresent()) {
+            if (!submission.options().sharesKey() && !valuesOf(record.context()).isEmpty()) {
                 TaskRecord owner = Optional.ofNullable(replacements.get(identity))
                         .or(() -> store.findWithoutValues(record.task(), key)
                                 .flatMap(found -> mayRefuse(record, found.context())
@@ -68,6 +65,9 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
                     throw new HaTaskRejectedException(message, record.task(), null);
                 });
             }
+            if (submission.options().replacesWaiting()) {
+                replacements.put(identity, record);
+            }
         }
     }
 
@@ -76,7 +76,8 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
         Submission submission = submissions.get(duplicate.id());
         return submission != null
                 && !submission.options().sharesKey()
-                && usersDiffer(duplicate.context(), ownerContext);
+                && (findValueConflict(duplicate, ownerContext).isPresent()
+                        || (!submission.options().replacesWaiting() && usersDiffer(duplicate.context(), ownerContext)));
     }
 
     @Override
@@ -87,17 +88,25 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
         }
         TaskDefinition task =
                 Objects.requireNonNull(submissions.get(duplicate.id())).call().task();
-        Optional<String> reason = returnsValue(task)
-                ? Optional.of("this user would get the other's result")
-                : contexts.findValueConflict(valuesOf(duplicate.context()), valuesOf(ownerContext))
-                        .map(value -> value + " differs")
-                        .or(() -> areEqual(task, duplicate.arguments(), owner.arguments(), ownerContext)
-                                ? Optional.empty()
-                                : Optional.of("with other arguments"));
-        // The message may reach the later user, so it tells nothing about the earlier one.
-        return reason.map(text -> "Task '" + task
-                + "' is not submitted, because another user has submitted it with the same idempotency key, and " + text
+        // A message may reach the later user, so it tells nothing about the earlier one.
+        Optional<String> conflict = findValueConflict(duplicate, ownerContext);
+        if (conflict.isPresent()) {
+            return Optional.of("Task '" + task + "' is not submitted, because " + conflict.get()
+                    + " differs from that of the earlier task with the same idempotency key. Put the value, such as"
+                    + " the tenant, into the key. If it only identifies a request, pass it in the MDC with Micrometer's"
+                    + " Slf4jThreadLocalAccessor instead, or leave it out of equals().");
+        }
+        if (!returnsValue(task) && areEqual(task, duplicate.arguments(), owner.arguments(), ownerContext)) {
+            return Optional.empty();
+        }
+        return Optional.of("Task '" + task
+                + "' is not submitted, because another user has submitted it with the same idempotency key, and "
+                + (returnsValue(task) ? "this user would get the other's result" : "with other arguments")
                 + ". Put the user into the key. If all users may share one task, use sharedIdempotencyKey(…).");
+    }
+
+    private Optional<String> findValueConflict(TaskRecord duplicate, String ownerContext) {
+        return contexts.findValueConflict(valuesOf(duplicate.context()), valuesOf(ownerContext));
     }
 
     private boolean usersDiffer(String context, String ownerContext) {

@@ -315,17 +315,20 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     }
 
     @Override
-    public TaskRecord replaceWaiting(TaskRecord task) {
+    public TaskRecord replaceWaiting(TaskRecord task, DuplicateCheck check) {
         requireStorable(task);
         connections.recordWork();
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
-            TaskRecord stored = joinable.write(new TaskReplacement(task, connections, joinable.lockedTasks())::write);
+            TaskRecord stored = joinable.write(
+                            new TaskReplacement(task, check, connections, joinable.lockedTasks())::write)
+                    .single();
             CommitOrder.register(joinable, List.of(task), connections.encryptedColumns());
             return stored;
         }
-        return withKeyPermit(
-                task, () -> connections.runInTransaction(new TaskReplacement(task, connections, null)::write));
+        TaskReplacement replacement = new TaskReplacement(task, check, connections, null);
+        return withKeyPermit(task, () -> connections.runInTransaction(replacement::write))
+                .single();
     }
 
     @Override
@@ -337,8 +340,8 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     }
 
     @Override
-    public TaskRecord replacePlaceholderAndWaiting(TaskRecord task) {
-        return withKeyPermit(task, () -> new Placeholders(connections).replaceWithWaiting(task));
+    public TaskRecord replacePlaceholderAndWaiting(TaskRecord task, DuplicateCheck check) {
+        return withKeyPermit(task, () -> new Placeholders(connections).replaceWithWaiting(task, check));
     }
 
     @Override

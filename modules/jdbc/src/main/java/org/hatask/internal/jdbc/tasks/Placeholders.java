@@ -35,11 +35,14 @@ record Placeholders(TaskStoreConnections connections) {
                 .toList();
     }
 
-    TaskRecord replaceWithWaiting(TaskRecord task) {
-        return connections.runInTransaction(session -> {
+    TaskRecord replaceWithWaiting(TaskRecord task, DuplicateCheck check) {
+        TaskInsertion.Result result = connections.runInTransaction(session -> {
             List<TaskRecord> kept = deleteAndFindKept(session, List.of(task));
-            return kept.isEmpty() ? new TaskReplacement(task, connections, null).write(session) : kept.get(0);
+            return kept.isEmpty()
+                    ? new TaskReplacement(task, check, connections, null).write(session)
+                    : new TaskInsertion.Result(kept, null);
         });
+        return result.single();
     }
 
     void delete(List<String> ids) {

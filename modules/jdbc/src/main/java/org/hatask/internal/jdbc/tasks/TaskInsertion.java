@@ -60,6 +60,10 @@ final class TaskInsertion {
             }
             return stored;
         }
+
+        TaskRecord single() {
+            return get().getFirst();
+        }
     }
 
     private final List<TaskRecord> tasks;

@@ -8,7 +8,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.durable.flow.Lane;
+import org.hatask.internal.durable.model.DuplicateCheck;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.SqlSession;
@@ -18,6 +20,7 @@ import org.hatask.internal.jdbc.rows.IdempotencyKey;
 import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
+import org.hatask.internal.jdbc.tasks.TaskInsertion.Result;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 record TaskReplacement(
         TaskRecord task,
+        DuplicateCheck check,
         TaskStoreConnections connections,
         @Nullable Set<String> lockedByApplication) {
 
@@ -54,8 +58,8 @@ record TaskReplacement(
                 .toList());
     }
 
-    /** Returns the record that owns the idempotency key afterwards. */
-    TaskRecord write(SqlSession session) throws SQLException {
+    /** Returns the record that owns the idempotency key afterwards, or the refusal. */
+    Result write(SqlSession session) throws SQLException {
         IdempotencyKey idempotencyKey = IdempotencyKey.of(task).orElseThrow();
         Map<String, ?> idempotencyKeyRow = idempotencyKey.row(session.dialect(), task.id());
         for (int attempt = 1; ; attempt++) {
@@ -67,6 +71,10 @@ record TaskReplacement(
             Optional<TaskRecord> owner = ids.isEmpty() ? Optional.empty() : owner(session, ids.get(0));
             // Encryption does not protect the table of idempotency keys, so a forged row may point to another task.
             if (owner.flatMap(IdempotencyKey::of).equals(Optional.of(idempotencyKey))) {
+                Optional<String> refusal = check.findRefusal(task, owner.orElseThrow());
+                if (refusal.isPresent()) {
+                    return new Result(List.of(), new HaTaskRejectedException(refusal.get(), task.task(), null));
+                }
                 TaskRecord next = Transitions.replaceWaiting(owner.orElseThrow(), task);
                 if (!next.id().equals(task.id())) {
                     return overwrite(session, owner.orElseThrow(), next);
@@ -83,13 +91,13 @@ record TaskReplacement(
         }
     }
 
-    private TaskRecord insert(SqlSession session, TaskRecord next) throws SQLException {
+    private Result insert(SqlSession session, TaskRecord next) throws SQLException {
         TaskInsertion.insert(session, List.of(next), connections.encryptedColumns());
-        return next;
+        return new Result(List.of(next), null);
     }
 
     /** The task keeps its position in the order of its key. With another key, it becomes the last task of that key. */
-    private TaskRecord overwrite(SqlSession session, TaskRecord owner, TaskRecord next) throws SQLException {
+    private Result overwrite(SqlSession session, TaskRecord owner, TaskRecord next) throws SQLException {
         if (owner.attempt() > 0) {
             JournalTables.clear(session, owner.id());
         }
@@ -110,7 +118,7 @@ record TaskReplacement(
                     .forEach(place -> values.put(Column.POSITION, place));
             session.update(OVERWRITE, values);
         }
-        return next;
+        return new Result(List.of(next), null);
     }
 
     /** Returns the current state of the owner, and locks the owner if it waits. Empty if the owner cannot be read. */

@@ -1,6 +1,7 @@
 package org.hatask.integration.durable.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.context.ContextRegistry;
@@ -12,6 +13,7 @@ import javax.sql.DataSource;
 import org.hatask.Delivery;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.Timing;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TasksInH2;
@@ -22,6 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.MDC;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -107,7 +111,6 @@ class ScheduleContextTest {
     @Test
     void aPutKeepsTheStoredValuesThatItsThreadLacks() {
         TENANT.set("ash");
-        LANGUAGE.set("de");
         put("startup");
         endRequest();
 
@@ -117,6 +120,46 @@ class ScheduleContextTest {
         put("startup");
 
         assertThat(run("startup")).startsWith("ash in en,");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"none", "joined", "read-only"})
+    void theIdOfAnotherTenantIsRefused(String transaction) {
+        TENANT.set("ash");
+        put(transaction);
+        TENANT.set("birch");
+        Runnable refused = () -> assertThatExceptionOfType(HaTaskRejectedException.class)
+                .isThrownBy(() -> schedules.put("report", transaction, Timing.fixedRate(Duration.ofDays(2))))
+                .withMessageContainingAll("'tenant' differs", "remove(")
+                .withMessageNotContaining("ash");
+        TransactionTemplate template = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
+        template.setReadOnly(transaction.equals("read-only"));
+
+        if (transaction.equals("none")) {
+            refused.run();
+        } else {
+            template.executeWithoutResult(_ -> refused.run());
+        }
+
+        assertThat(schedules.find("report", transaction).orElseThrow().timings())
+                .containsExactly(Timing.fixedRate(Duration.ofDays(1)));
+        assertThat(run(transaction)).startsWith("ash in null,");
+    }
+
+    @Test
+    void oneTransactionCanMoveAScheduleToAnotherTenant() {
+        TENANT.set("ash");
+        put("moved");
+        TENANT.set("birch");
+
+        new TransactionTemplate(new DataSourceTransactionManager(dataSource)).executeWithoutResult(_ -> {
+            schedules.remove("report", "moved");
+            put("moved");
+            TENANT.set("ash");
+            assertThatExceptionOfType(HaTaskRejectedException.class).isThrownBy(() -> put("moved"));
+        });
+
+        assertThat(run("moved")).startsWith("birch in null,");
     }
 
     @Test
