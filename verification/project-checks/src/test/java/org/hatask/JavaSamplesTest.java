@@ -272,6 +272,7 @@ class JavaSamplesTest {
                 try {
                     Class<?> type = Class.forName(name, false, loader);
                     if (TaskDefinitionFactory.hasTasks(type)) {
+                        definitions.checkCallsOnThis("desk", type, type.getAnnotation(MasterOnly.class));
                         tasks += definitions
                                 .definitions("desk", type, text -> text)
                                 .size();

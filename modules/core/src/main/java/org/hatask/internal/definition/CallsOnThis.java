@@ -16,7 +16,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import org.hatask.MasterOnly;
 import org.hatask.Role;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +30,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Checks the calls of a bean's tasks on {@code this}, which bypass the proxy. Refuses such a call if the task has a {@linkplain
- * TaskMethod#requirement() requirement}, and an <em>entry</em> leads to the call. An entry is a constructor, or a method that is no task
- * and that another bean or Spring can call. Also refuses the parent of a batch that leads to such a call of a durable task. Every other call
- * causes a warning. Used by one thread.
+ * TaskMethod#requirement() requirement}, and an <em>entry</em> that does not meet the requirement leads to the call. An entry is a
+ * constructor, a task, or another method that a bean or Spring can call. Used by one thread.
  */
 final class CallsOnThis {
 
@@ -87,13 +85,11 @@ final class CallsOnThis {
         }
         found.calls.keySet().stream()
                 .filter(member -> found.isEntry(member) && !refusedMethods.contains(member))
-                .forEach(entry -> found.followCalls(entry, (call, task) -> found.refuseUnlessMeant(entry, call, task)));
-        tasks.stream()
-                .filter(task -> StoredSettings.then(task) != null)
-                .forEach(parent -> found.followCalls(parent.method(), (call, task) -> found.refuseChild(parent, task)));
-        found.warn();
+                .forEach(entry -> found.followCalls(entry, null));
+        tasks.forEach(task -> found.followCalls(task.method(), task));
     }
 
+    /** Returns false for a task, which is checked separately. */
     private boolean isEntry(Executable member) {
         if (!(member instanceof Method method)) {
             return true;
@@ -112,16 +108,18 @@ final class CallsOnThis {
         return !(isPrivate || Modifier.isProtected(modifiers)) || SpringCallbacks.mayCall(method);
     }
 
-    /** Passes each call of a task on {@code this} that the start leads to. */
-    private void followCalls(Executable start, BiConsumer<MethodCalls.Call, TaskMethod> check) {
-        Set<Executable> reached = new HashSet<>(Set.of(start));
+    /** @param caller the task whose method is the entry, or null */
+    private void followCalls(Executable entry, @Nullable TaskMethod caller) {
+        Set<Executable> reached = new HashSet<>(Set.of(entry));
         Deque<Executable> open = new ArrayDeque<>(reached);
         while (!open.isEmpty()) {
             for (MethodCalls.Call call : calls.getOrDefault(open.remove(), List.of())) {
                 Executable called = target(call);
-                TaskMethod task = call.isVirtual() ? tasksBySignature.get(call.signature()) : null;
-                if (task != null) {
-                    check.accept(call, task);
+                TaskMethod task = calledTask(call, called);
+                if (task != null
+                        && task.requirement() != null
+                        && !(caller == null ? meetsRequirement(entry, task) : mayCall(caller, task))) {
+                    throw refusal(entry, call, task);
                 }
                 if (called != null && reached.add(called)) {
                     open.add(called);
@@ -130,41 +128,41 @@ final class CallsOnThis {
         }
     }
 
-    private void refuseUnlessMeant(Executable entry, MethodCalls.Call call, TaskMethod task) {
-        String requirement = task.requirement();
-        if (requirement == null || meetsRequirement(entry, task)) {
-            return;
-        }
+    /** A call on {@code super} reaches a task only if the bean inherits that implementation. */
+    private @Nullable TaskMethod calledTask(MethodCalls.Call call, @Nullable Executable called) {
+        TaskMethod task = tasksBySignature.get(call.signature());
+        return task != null && (!isFixed(call, called) || task.method().equals(called)) ? task : null;
+    }
+
+    private InvalidTaskException refusal(Executable entry, MethodCalls.Call call, TaskMethod task) {
         String name = entry instanceof Constructor
                 ? "A constructor of " + beanClass.getName()
                 : beanClass.getName() + "." + entry.getName() + "()";
         String helper =
                 entry instanceof Method && !call.caller().equals(entry.getName()) ? " in " + call.caller() + "()" : "";
-        throw new InvalidTaskException(
+        boolean isTask = tasksBySignature.containsKey(signature(entry));
+        return new InvalidTaskException(
                 name + " calls " + task.method().getName() + "() on 'this'" + helper + ", which bypasses @HaTask. Task "
-                        + task.name() + " " + requirement
+                        + task.name() + " " + task.requirement()
                         + ", but would run at once, as an ordinary method on the caller's node.",
-                REMEDY + " If only tasks use the calling method, make it private.");
+                REMEDY + (isTask ? "" : " If only tasks use the calling method, make it private."));
     }
 
-    private void refuseChild(TaskMethod parent, TaskMethod task) {
-        // A parent and its overloads share their work, and are not meant as children.
-        boolean isChild = tasksBySignature.values().stream()
-                .filter(each -> each.method().getName().equals(task.method().getName()))
-                .allMatch(each -> StoredSettings.then(each) == null);
-        if (task.isDurable() && isChild) {
-            throw new InvalidTaskException(
-                    beanClass.getName() + "." + parent.method().getName() + "() calls "
-                            + task.method().getName()
-                            + "() on 'this', which bypasses @HaTask. Task " + task.name()
-                            + " would run at once and outside the batch, so the batch's result would lack it.",
-                    REMEDY);
-        }
+    /** Accepts recursion, an overload, and a direct task for which the caller already runs in the right place. */
+    private static boolean mayCall(TaskMethod caller, TaskMethod task) {
+        String then = StoredSettings.then(task);
+        return KotlinFunctions.name(caller.method()).equals(KotlinFunctions.name(task.method()))
+                || (!task.isDurable()
+                        && task.keyParameter() == BalanceSettings.NO_KEY
+                        && task.declaredRole() == caller.declaredRole()
+                        && task.declaredGroup().equals(caller.declaredGroup())
+                        && Placement.requires(task).equals(Placement.requires(caller))
+                        && (then == null || then.equals(StoredSettings.then(caller))));
     }
 
     /** Recognizes a node that initializes itself with its {@code ALL} task, and code that Spring starts only on the task's master. */
     private boolean meetsRequirement(Executable entry, TaskMethod task) {
-        if (task.isDurable() || !Placement.requires(task).isEmpty()) {
+        if (task.isDurable() || !Placement.requires(task).isEmpty() || StoredSettings.then(task) != null) {
             return false;
         }
         MergedAnnotations annotations = MergedAnnotations.from(entry);
@@ -187,28 +185,6 @@ final class CallsOnThis {
         return type.isAssignableFrom(beanClass) && entry.getName().equals(name);
     }
 
-    private void warn() {
-        Set<String> reported = new HashSet<>();
-        calls.forEach((caller, made) -> {
-            if (Modifier.isStatic(caller.getModifiers()) || (caller instanceof Method method && method.isBridge())) {
-                return;
-            }
-            for (MethodCalls.Call call : made) {
-                TaskMethod task = call.isVirtual() ? tasksBySignature.get(call.signature()) : null;
-                String place = caller.getDeclaringClass().getName() + "." + call.caller();
-                if (task != null && reported.add(place + " " + task.name())) {
-                    log.warn(
-                            "{}() calls {}() on 'this', which bypasses @HaTask. Task {} then runs as an ordinary method on"
-                                    + " the caller's node and thread, and is neither stored nor retried. {}",
-                            place,
-                            task.method().getName(),
-                            task.name(),
-                            REMEDY);
-                }
-            }
-        });
-    }
-
     /** Returns the method that the call reaches, or null if that is a method of the JDK or of another class. */
     private @Nullable Executable target(MethodCalls.Call call) {
         Executable declared = calls.keySet().stream()
@@ -217,8 +193,12 @@ final class CallsOnThis {
                 .findFirst()
                 .map(owner -> find(owner, call.signature()))
                 .orElse(null);
-        boolean isFixed = !call.isVirtual() || (declared != null && Modifier.isPrivate(declared.getModifiers()));
-        return isFixed ? declared : find(beanClass, call.signature());
+        return isFixed(call, declared) ? declared : find(beanClass, call.signature());
+    }
+
+    /** Returns whether no override can receive the call of this method. */
+    private static boolean isFixed(MethodCalls.Call call, @Nullable Executable method) {
+        return !call.isVirtual() || (method != null && Modifier.isPrivate(method.getModifiers()));
     }
 
     /** Returns the implementation that the type declares or inherits. */

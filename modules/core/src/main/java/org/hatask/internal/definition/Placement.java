@@ -111,9 +111,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
      * overrides the annotation.
      */
     private static String group(TaskMethod task, Role role, @Nullable Map<String, Integer> partitions) {
-        String group = task.override().group() != null
-                ? task.override().group()
-                : task.resolve(task.annotation().group());
+        String group = task.declaredGroup();
         boolean hasKey = task.keyParameter() != BalanceSettings.NO_KEY;
         if (group.isEmpty()) {
             return group;

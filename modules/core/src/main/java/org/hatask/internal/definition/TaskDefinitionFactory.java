@@ -155,7 +155,7 @@ public final class TaskDefinitionFactory {
         return tasks;
     }
 
-    /** Refuses a call on {@code this} that would give a wrong result, and warns of the other ones. */
+    /** Refuses a call on {@code this} that would give a wrong result. */
     public void checkCallsOnThis(String beanName, Class<?> anyClass, @Nullable MasterOnly masterOnly) {
         Class<?> beanClass = ClassUtils.getUserClass(anyClass);
         List<TaskMethod> tasks = annotatedMethods(beanClass).entrySet().stream()

@@ -58,6 +58,11 @@ record TaskMethod(
         return requireNonNullElse(override.role(), annotation.role());
     }
 
+    /** Returns the group before the topology changes it. */
+    String declaredGroup() {
+        return override.group() != null ? override.group() : resolve(annotation.group());
+    }
+
     /** Returns what the declaration requires beyond a run on some node, as a part of a sentence, or null if it requires nothing. */
     @Nullable
     String requirement() {
@@ -66,6 +71,9 @@ record TaskMethod(
         }
         if (declaredRole() != Role.ANY) {
             return "has the role " + declaredRole();
+        }
+        if (StoredSettings.then(this) != null) {
+            return "starts a batch";
         }
         return Placement.requires(this).isEmpty() ? null : "requires labels";
     }

@@ -1,25 +1,23 @@
 package org.hatask.internal.definition;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
+import java.util.function.Consumer;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.MasterOnly;
 import org.hatask.Role;
+import org.hatask.TaskKey;
 import org.hatask.internal.execute.Tasks;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.InitializingBean;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.Scheduled;
 
-@ExtendWith(OutputCaptureExtension.class)
 class CallsOnThisTest {
 
     static class Desk {
@@ -156,14 +154,104 @@ class CallsOnThisTest {
     static class Parent extends Desk {
         @HaTask(delivery = Delivery.DURABLE, then = "close")
         public void split() {
-            settle();
             mail("a");
         }
     }
 
+    static class DurableCallsDurable extends Desk {
+        @HaTask(delivery = Delivery.DURABLE)
+        public void book(List<String> addresses) {
+            addresses.forEach(this::confirm);
+        }
+
+        private void confirm(String address) {
+            mail(address);
+        }
+    }
+
+    static class WorkerCallsMaster extends Desk {
+        @HaTask(role = Role.WORKER)
+        public void close() {
+            settle();
+        }
+    }
+
+    static class InheritedOnSuper extends Desk {
+        @HaTask
+        public void close() {
+            super.settle();
+        }
+    }
+
+    static class OtherGroup extends Desk {
+        @HaTask(role = Role.MASTER, group = "feeds")
+        public void close() {
+            settle();
+        }
+    }
+
+    static class OtherLabel extends Desk {
+        @HaTask(requires = "ssd")
+        public void close() {
+            render();
+        }
+    }
+
+    @HaTask(role = Role.MASTER, group = "accounts")
+    static class OtherKey {
+        public void transfer(@TaskKey String from, String to) {
+            credit(to);
+        }
+
+        public void credit(@TaskKey String account) {}
+    }
+
+    static class OutsideItsBatch {
+        @HaTask
+        public void start() {
+            split();
+        }
+
+        @HaTask(then = "close")
+        public void split() {}
+    }
+
+    @MasterOnly
+    static class TaskOfAMasterOnlyBean extends Desk {
+        @HaTask
+        @Scheduled(fixedDelay = 1000)
+        public void poll() {
+            settle();
+        }
+    }
+
+    abstract static class Template<T> {
+        @HaTask
+        public void handle(T value) {
+            store(value);
+        }
+
+        public abstract void store(T value);
+    }
+
+    static class ThroughABridge extends Template<String> {
+        @HaTask(delivery = Delivery.DURABLE)
+        @Override
+        public void store(String value) {}
+    }
+
     @ParameterizedTest
     @CsvSource({
-        "Parent, Parent.split() calls mail() on 'this', outside the batch",
+        "Parent, Parent.split() calls mail() on 'this', is durable",
+        "DurableCallsDurable, DurableCallsDurable.book() calls mail() on 'this' in confirm(), is durable",
+        "WorkerCallsMaster, WorkerCallsMaster.close() calls settle(), has the role MASTER",
+        "InheritedOnSuper, InheritedOnSuper.close() calls settle(), has the role MASTER",
+        "OtherGroup, OtherGroup.close() calls settle(), has the role MASTER",
+        "OtherLabel, OtherLabel.close() calls render(), requires labels",
+        "OtherKey, OtherKey.transfer() calls credit(), has the role MASTER",
+        "OutsideItsBatch, OutsideItsBatch.start() calls split(), starts a batch",
+        "TaskOfAMasterOnlyBean, TaskOfAMasterOnlyBean.poll() calls settle(), has the role MASTER",
+        "ThroughABridge, ThroughABridge.handle() calls store(), is durable",
         "InAnonymousClass, InAnonymousClass.order() calls mail(), is durable",
         "InInnerClass, InInnerClass.close() calls settle() on 'this' in helper(), has the role MASTER",
         "ThroughATask, ThroughATask.order() calls mail() on 'this' in confirm(), is durable",
@@ -177,7 +265,7 @@ class CallsOnThisTest {
         "OverloadThatIsNoTask, OverloadThatIsNoTask.mail() calls mail(), is durable",
         "OnAnotherMaster, OnAnotherMaster.poll() calls settle(), has the role MASTER"
     })
-    void aCallFromOutsideTheTasksIsRefused(String name, String place, String requirement) throws Exception {
+    void aCallThatBypassesARequirementIsRefused(String name, String place, String requirement) throws Exception {
         Class<?> type = Class.forName(getClass().getName() + "$" + name);
 
         assertThatThrownBy(() -> check(type))
@@ -209,15 +297,10 @@ class CallsOnThisTest {
         }
     }
 
-    static class DelegatingParents extends Desk {
+    static class DelegatingParent extends Desk {
         @HaTask(name = "mail-all", delivery = Delivery.DURABLE, then = "close")
         public void mail() {
             mail("everybody");
-        }
-
-        @HaTask(delivery = Delivery.DURABLE, then = "close")
-        public void nightly() {
-            mail();
         }
     }
 
@@ -260,15 +343,77 @@ class CallsOnThisTest {
         public void settle() {}
     }
 
-    static class SharedBody extends Desk {
-        @HaTask(role = Role.WORKER)
-        public void settleOnWorker() {
-            settle();
+    static class SamePlacement extends Desk {
+        @HaTask(delivery = Delivery.DURABLE, role = Role.WORKER)
+        public void priceLater() {
+            price();
+            anywhere();
         }
+
+        @HaTask(requires = "gpu")
+        public void renderTwice() {
+            render();
+        }
+
+        @HaTask(role = Role.ALL)
+        public void reset() {
+            reload();
+        }
+    }
+
+    static class SameBatch {
+        @HaTask(delivery = Delivery.DURABLE, then = "close")
+        public void nightly() {
+            split();
+        }
+
+        @HaTask(then = "close")
+        public void split() {}
+    }
+
+    static class Recursive implements Consumer<Integer> {
+        @HaTask(delivery = Delivery.DURABLE)
+        @Override
+        public void accept(Integer depth) {
+            List.of(depth - 1).forEach(this::descend);
+        }
+
+        private void descend(int depth) {
+            ((Consumer<Integer>) this).accept(depth);
+        }
+    }
+
+    static class ExtendsATask extends Desk {
+        @HaTask(delivery = Delivery.DURABLE)
+        @Override
+        public void mail(String address) {
+            super.mail(address);
+        }
+
+        /** The overridden implementation is not the task. */
+        @HaTask
+        public void plainMail() {
+            super.mail("a");
+        }
+    }
+
+    static class PrivateNamesake {
+        @HaTask
+        public void order() {
+            mail();
+        }
+
+        private void mail() {}
+    }
+
+    static class HidesANamesake extends PrivateNamesake {
+        @HaTask(delivery = Delivery.DURABLE)
+        public void mail() {}
     }
 
     static class ProxyInAnonymousClass extends Desk {
         public Runnable later(Desk proxy) {
+            List.of("a").forEach(address -> proxy.mail(address));
             return new Runnable() {
                 @Override
                 public void run() {
@@ -282,21 +427,23 @@ class CallsOnThisTest {
     @ParameterizedTest
     @ValueSource(
             classes = {
-                SharedBody.class,
+                SamePlacement.class,
+                SameBatch.class,
+                Recursive.class,
+                ExtendsATask.class,
+                HidesANamesake.class,
                 ProxyInAnonymousClass.class,
                 TaskWithHelper.class,
                 DelegatingOverload.class,
-                DelegatingParents.class,
+                DelegatingParent.class,
                 TaskForAnyNode.class,
                 Replaced.class,
                 LoadsItsCache.class,
                 OnTheMaster.class,
                 WholeClass.class
             })
-    void anotherCallOnlyCausesAWarning(Class<?> type, CapturedOutput output) {
-        check(type);
-
-        assertThat(output).contains("on 'this', which bypasses @HaTask");
+    void aCallThatMeetsTheRequirementsOfItsTaskIsAccepted(Class<?> type) {
+        assertThatNoException().isThrownBy(() -> check(type));
     }
 
     private static void check(Class<?> type) {

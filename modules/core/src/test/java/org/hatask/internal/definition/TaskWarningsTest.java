@@ -75,7 +75,6 @@ class TaskWarningsTest {
             other.accept(count > 0 ? "a" : "b" + this);
             proxy().accept("a");
             days.forEach(self::accept);
-            days.forEach(day -> other.accept(day));
             accept(1);
         }
 
@@ -85,11 +84,14 @@ class TaskWarningsTest {
     }
 
     @Test
-    void eachMethodThatCallsATaskOnThisIsReportedOnce(CapturedOutput output) {
-        Tasks.factory(role -> role).checkCallsOnThis("desk", Desk.class, null);
+    void callsOnThisAreDistinguishedFromCallsOnAnotherInstance() throws Exception {
+        List<String> task = CallsOnThis.signaturesOf(Desk.class.getMethod("accept", String.class), Desk.class);
 
-        Pattern warning = Pattern.compile("(\\w+)\\(\\) calls accept\\(\\) on 'this'.*Task close.*@Lazy");
-        assertThat(warning.matcher(output.toString()).results().map(match -> match.group(1)))
+        assertThat(CallsOnThis.hierarchy(Desk.class).stream()
+                        .flatMap(type -> MethodCalls.in(type).stream())
+                        .filter(call -> call.onThis() && task.contains(call.signature()))
+                        .map(MethodCalls.Call::caller)
+                        .filter(caller -> !caller.equals("accept")))
                 .containsExactlyInAnyOrder(
                         "plain", "withComputedArgument", "inLambda", "byReference", "inSuperclass", "inInterface");
     }

@@ -91,6 +91,10 @@ class AbandonedCallsTest {
 
         @HaTask(role = Role.MASTER, slots = 1)
         public String blocking(String name) {
+            return block(name);
+        }
+
+        private String block(String name) {
             STARTED.add(name);
             try {
                 gate.await();
@@ -102,23 +106,27 @@ class AbandonedCallsTest {
 
         @HaTask(role = Role.MASTER, slots = 1)
         public CompletableFuture<String> future(String name) {
-            return CompletableFuture.completedFuture(blocking(name));
+            return completeAfterBlocking(name);
+        }
+
+        private CompletableFuture<String> completeAfterBlocking(String name) {
+            return CompletableFuture.completedFuture(block(name));
         }
 
         @HaTask(role = Role.MASTER, slots = 1)
         public Mono<String> mono(String name) {
-            return Mono.just(blocking(name));
+            return Mono.just(block(name));
         }
 
         @Async
         @HaTask(role = Role.MASTER, slots = 1)
         public CompletableFuture<String> async(String name) {
-            return future(name);
+            return completeAfterBlocking(name);
         }
 
         @HaTask
         public CompletableFuture<String> anywhere(String name) {
-            return future(name);
+            return completeAfterBlocking(name);
         }
     }
 
@@ -132,12 +140,16 @@ class AbandonedCallsTest {
 
         @HaTask(role = Role.MASTER)
         public CompletableFuture<String> onMaster(Way way) {
+            return callChild(way);
+        }
+
+        private CompletableFuture<String> callChild(Way way) {
             return CompletableFuture.completedFuture(way.call(desk, "child").join());
         }
 
         @HaTask(role = Role.WORKER)
         public CompletableFuture<String> onWorker(Way way) {
-            return onMaster(way);
+            return callChild(way);
         }
 
         @HaTask(name = "fanOut", delivery = Delivery.DURABLE)

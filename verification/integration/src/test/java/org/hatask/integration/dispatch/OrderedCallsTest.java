@@ -52,13 +52,17 @@ class OrderedCallsTest {
         /** Returns an unfinished future for a negative number. */
         @HaTask(role = Role.MASTER, limit = @Limit(name = "account", ordered = true))
         public CompletableFuture<Void> book(@TaskKey String account, int number) {
+            return recordStart(account, number);
+        }
+
+        private CompletableFuture<Void> recordStart(String account, int number) {
             STARTED.add(number);
             return number < 0 ? proceed.copy() : CompletableFuture.completedFuture(null);
         }
 
         @HaTask(role = Role.MASTER, group = "cards", limit = @Limit(ordered = true))
         public CompletableFuture<Void> charge(@TaskKey String card, int number) {
-            return book(card, number);
+            return recordStart(card, number);
         }
 
         @HaTask(role = Role.MASTER, limit = @Limit(name = "account", ordered = true), timeout = "2s")

@@ -90,7 +90,7 @@ class CrashingTaskTest {
 
         @HaTask(delivery = Delivery.DURABLE, limit = @Limit(ordered = true))
         public void ordered(@TaskKey String name) throws InterruptedException {
-            advance(name);
+            advanceOnce(name);
         }
 
         @HaTask(delivery = Delivery.DURABLE, then = "jobs.finish")

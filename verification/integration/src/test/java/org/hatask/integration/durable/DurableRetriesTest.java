@@ -63,6 +63,10 @@ class DurableRetriesTest {
 
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3, delay = "10ms"))
         public CompletableFuture<String> flaky(String trade, int failures) {
+            return failAtFirst(trade, failures);
+        }
+
+        private CompletableFuture<String> failAtFirst(String trade, int failures) {
             List<Instant> starts = STARTS.computeIfAbsent(trade, id -> new CopyOnWriteArrayList<>());
             starts.add(Instant.now());
             if (starts.size() <= failures) {
@@ -73,12 +77,12 @@ class DurableRetriesTest {
 
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = STUBBORN, delay = "10ms", multiplier = 1))
         public CompletableFuture<String> stubborn(String trade) {
-            return flaky(trade, STUBBORN - 1);
+            return failAtFirst(trade, STUBBORN - 1);
         }
 
         @HaTask(delivery = Delivery.DURABLE, role = Role.MASTER, retry = @Retry(maxAttempts = 9, delay = "0ms"))
         public CompletableFuture<String> flakySettle(String trade, int failures) {
-            return flaky(trade, failures);
+            return failAtFirst(trade, failures);
         }
     }
 

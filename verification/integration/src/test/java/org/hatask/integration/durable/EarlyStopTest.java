@@ -62,6 +62,10 @@ class EarlyStopTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public CompletableFuture<Void> any(String kind) {
+            return runSteps(kind);
+        }
+
+        private CompletableFuture<Void> runSteps(String kind) {
             TaskContext context = TaskContext.current();
             Runnable firstTwo = () -> {
                 waitingStep(kind);
@@ -90,12 +94,12 @@ class EarlyStopTest {
 
         @HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
         public void once(String kind) {
-            any(kind);
+            runSteps(kind);
         }
 
         @HaTask(delivery = Delivery.DURABLE, role = Role.MASTER)
         public void master(String kind) {
-            any(kind);
+            runSteps(kind);
         }
 
         /** Fails in its first attempt, as if the shutdown had closed an executor. */

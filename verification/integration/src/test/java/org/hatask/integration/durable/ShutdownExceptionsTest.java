@@ -112,22 +112,22 @@ class ShutdownExceptionsTest {
 
         @HaTask(delivery = Delivery.DURABLE, limit = @Limit(ordered = true), timeout = "10m")
         public void ordered(@TaskKey String kind) {
-            any(kind);
+            work(kind);
         }
 
         @HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
         public void once(String kind) {
-            any(kind);
+            work(kind);
         }
 
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(noRetryFor = IllegalStateException.class))
         public void excluded(String kind) {
-            any(kind);
+            work(kind);
         }
 
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(retryFor = ArithmeticException.class))
         public void unlisted(String kind) {
-            any(kind);
+            work(kind);
         }
 
         @HaTask(delivery = Delivery.DURABLE, then = "jobs.finish")

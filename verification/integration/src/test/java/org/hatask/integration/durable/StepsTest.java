@@ -167,6 +167,10 @@ class StepsTest {
 
         @HaTask(name = "once", delivery = Delivery.DURABLE)
         public void once() throws Exception {
+            runBody();
+        }
+
+        private void runBody() throws Exception {
             body.run(TaskContext.current());
         }
 
@@ -175,12 +179,12 @@ class StepsTest {
                 delivery = Delivery.DURABLE,
                 retry = @Retry(maxAttempts = 2, delay = "1ms", multiplier = 1e7))
         public void retried() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(name = "withoutPauses", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "1ms"))
         public void withoutPauses() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(
@@ -188,32 +192,32 @@ class StepsTest {
                 delivery = Delivery.DURABLE,
                 retry = @Retry(maxAttempts = 2, delay = "1ms", noRetryFor = DataAccessException.class))
         public void excluding() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(name = "advised", delivery = Delivery.DURABLE)
         public void advised() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(name = "observed", delivery = Delivery.DURABLE)
         public void observed() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(name = "observedAtMostOnce", delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
         public void observedAtMostOnce() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(name = "master", delivery = Delivery.DURABLE, role = Role.MASTER)
         public void master() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(name = "forEachTenant", delivery = Delivery.DURABLE)
         public void forEachTenant() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(name = "failsLater", retry = @Retry(maxAttempts = 3, delay = "1ms"))
@@ -248,24 +252,24 @@ class StepsTest {
 
         @HaTask(name = "limited", delivery = Delivery.DURABLE, timeout = "3s")
         public void limited() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(name = "whole", delivery = Delivery.DURABLE)
         @Transactional
         public void whole() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask
         public void direct() throws Exception {
-            once();
+            runBody();
         }
 
         @Scheduled(fixedDelayString = "P1D", initialDelayString = "P1D")
         @HaTask(name = "nightly")
         public void nightly() throws Exception {
-            once();
+            runBody();
         }
 
         @HaTask(name = "parent", delivery = Delivery.DURABLE, then = "close")

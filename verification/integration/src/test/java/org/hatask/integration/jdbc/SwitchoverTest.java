@@ -102,6 +102,10 @@ class SwitchoverTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void plain(String id) {
+            insertNote(id);
+        }
+
+        private void insertNote(String id) {
             jdbc.update("INSERT INTO note VALUES (?)", id);
         }
 
@@ -130,27 +134,27 @@ class SwitchoverTest {
             if (TaskContext.current().attempt() == FAILURES - 1) {
                 throw new SQLException("Planned loss of the connection", "08S01");
             }
-            plain(id);
+            insertNote(id);
         }
 
         @HaTask(delivery = Delivery.DURABLE, limit = @Limit(ordered = true))
         public void ordered(@TaskKey String key, String id) {
-            plain(id);
+            insertNote(id);
         }
 
         @HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
         public void once(String id) {
-            plain(id);
+            insertNote(id);
         }
 
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(noRetryFor = DataAccessException.class))
         public void excluded(String id) {
-            plain(id);
+            insertNote(id);
         }
 
         @HaTask
         public void direct(String id) {
-            plain(id);
+            insertNote(id);
         }
     }
 

@@ -99,12 +99,16 @@ class BatchJobs {
 
     @HaTask(name = "parent", delivery = DURABLE, then = "close", retry = @Retry(maxAttempts = 2, delay = "1ms"))
     public void parent() throws Exception {
+        runScript();
+    }
+
+    private void runScript() throws Exception {
         script.run(tasks.getObject(), TaskContext.current());
     }
 
     @HaTask(name = "direct", then = "close", retry = @Retry(maxAttempts = 2, delay = "1ms"))
     public void direct() throws Exception {
-        parent();
+        runScript();
     }
 
     @HaTask(name = "async", delivery = DURABLE, then = "close")

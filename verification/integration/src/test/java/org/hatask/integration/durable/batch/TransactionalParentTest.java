@@ -79,6 +79,10 @@ class TransactionalParentTest {
         /** The success is not part of the transaction, so this parent runs again. */
         @HaTask(name = "repeated", delivery = Delivery.DURABLE, then = "close")
         public void repeated() {
+            queueInTransaction();
+        }
+
+        private void queueInTransaction() {
             new TransactionTemplate(new DataSourceTransactionManager(database)).executeWithoutResult(status -> queue());
         }
 
@@ -89,7 +93,7 @@ class TransactionalParentTest {
                 CompletableFuture.runAsync(() -> submitReplacing(tasks.getObject()), work -> new Thread(work).start())
                         .join();
             }
-            repeated();
+            queueInTransaction();
         }
 
         private void queue() {

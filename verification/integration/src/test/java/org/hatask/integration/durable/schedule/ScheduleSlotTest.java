@@ -38,13 +38,17 @@ class ScheduleSlotTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void export() throws InterruptedException {
+            holdSlot();
+        }
+
+        private void holdSlot() throws InterruptedException {
             RUNNING.incrementAndGet();
             FINISH.await();
         }
 
         @HaTask(delivery = Delivery.DURABLE)
         public void archive() throws InterruptedException {
-            export();
+            holdSlot();
         }
 
         @Scheduled(cron = "* * * * * *")
