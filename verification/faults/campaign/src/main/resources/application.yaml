@@ -17,6 +17,10 @@ management:
     web:
       exposure:
         include: health, ha
+  endpoint:
+    ha:
+      show-details: always
+      command-roles: "*"
 
 server:
   address: 127.0.0.1

@@ -11,6 +11,8 @@ management:
   endpoint:
     ha:
       access: unrestricted
+      show-details: always
+      command-roles: "*"
     health:
       probes:
         enabled: true

@@ -102,8 +102,8 @@ public class HaEndpointAutoConfiguration {
     }
 
     /**
-     * Each advisor wraps those that were declared before it. This one must follow Spring Boot's cache, which would give the response for a
-     * local request to a remote one.
+     * Each advisor wraps those that were declared before it. This one must follow Spring Boot's cache, which would give a response with
+     * details to a reader without the role.
      */
     @Bean
     EndpointAccess haEndpointAccess(Environment environment, ObjectProvider<EndpointAccessResolver> access) {

@@ -29,7 +29,6 @@ import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
-import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.ApplicationContext;
@@ -147,17 +146,12 @@ final class ManagementConfigurations {
     }
 
     /**
-     * Returns whether the headers of proxies may be gone before a filter runs. Tomcat removes them under the conditions on which Spring
-     * Boot installs its valve, and so does the transformer of WebFlux. Spring's filter for servlets only wraps the request.
+     * Returns whether the headers of proxies may be gone before a filter runs. The properties can come from a source that was added after
+     * {@link HaDefaults} had exposed the endpoint. The transformer of WebFlux removes the headers, whereas Spring's filter for servlets only
+     * wraps the request.
      */
     private static boolean hidesProxies(ApplicationContext context) {
-        Environment environment = context.getEnvironment();
-        String strategy = environment.getProperty("server.forward-headers-strategy", "");
-        CloudPlatform platform = CloudPlatform.getActive(environment);
-        return strategy.strip().equalsIgnoreCase("native")
-                || (strategy.isBlank() && platform != null && platform.isUsingForwardHeaders())
-                || StringUtils.hasText(environment.getProperty("server.tomcat.remoteip.remote-ip-header"))
-                || StringUtils.hasText(environment.getProperty("server.tomcat.remoteip.protocol-header"))
+        return HaDefaults.expectsProxy(context.getEnvironment())
                 || context.containsBean(WebHttpHandlerBuilder.FORWARDED_HEADER_TRANSFORMER_BEAN_NAME);
     }
 

@@ -54,6 +54,10 @@ public final class TestNodes implements AutoCloseable {
     /** Enables metrics, tracing, HTTP clients and the whole actuator. */
     public static final String ALL_AUTO_CONFIGURATIONS = Boot.NO_DATABASE;
 
+    /** Gives details and commands to a test without a login. */
+    private static final List<String> OPEN_ENDPOINT =
+            List.of("management.endpoint.ha.show-details=always", "management.endpoint.ha.command-roles=*");
+
     /** Matches auto-configurations that few tests need and that would slow down the start of all others. */
     private static final Pattern SELDOM_NEEDED = Pattern.compile("org\\.springframework\\.boot\\..*("
             + "[mM]etrics|[oO]bservation|Observability|tracing|OpenTelemetry|[cC]lient|jdbc|sql|transaction|cache|Jmx|audit|info|exchanges|mappings"
@@ -74,7 +78,8 @@ public final class TestNodes implements AutoCloseable {
     /** @param properties applied to every node */
     public TestNodes(Class<?> application, String... properties) throws Exception {
         this.application = application;
-        this.properties = new ArrayList<>(List.of(properties));
+        this.properties = new ArrayList<>(OPEN_ENDPOINT);
+        this.properties.addAll(List.of(properties));
         // A tick of 200 ms makes leases quick.
         // The session timeout stays normal, because a busy machine stalls for seconds.
         this.zooKeeper = TestZooKeeper.start(200);
@@ -118,6 +123,12 @@ public final class TestNodes implements AutoCloseable {
         return this;
     }
 
+    /** Makes details and commands need a role, as they do by default. Call this method before the first node starts. */
+    public TestNodes withProtectedEndpoint() {
+        properties.removeAll(OPEN_ENDPOINT);
+        return this;
+    }
+
     private void registerTaskDatabase(ConfigurableApplicationContext context) {
         if (hasTaskDatabase) {
             RootBeanDefinition definition = new RootBeanDefinition(FlakyDatabase.class);
@@ -141,8 +152,6 @@ public final class TestNodes implements AutoCloseable {
                 KEY,
                 // Without the development server, the application has to expose the endpoint itself.
                 "management.endpoints.web.exposure.include=health,ha",
-                // Otherwise no request would be local if the tests run on a cloud platform.
-                "server.forward-headers-strategy=none",
                 "ha.node.id=" + id,
                 "ha.zookeeper.connect-string=" + zooKeeper.getConnectString(),
                 "ha.zookeeper.tick-time=200ms",

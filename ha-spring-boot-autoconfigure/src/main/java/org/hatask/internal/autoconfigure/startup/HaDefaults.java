@@ -129,13 +129,21 @@ public final class HaDefaults implements ApplicationListener<ApplicationEnvironm
     private static boolean isForDevelopment(ConfigurableEnvironment environment) {
         return usesZooKeeper(environment)
                 && !isAheadOfTime()
-                && Stream.of(
-                                "ha.zookeeper.connect-string",
+                && !isSet(environment, "ha.zookeeper.connect-string")
+                && !expectsProxy(environment);
+    }
+
+    /** Returns whether the application runs on a cloud platform, or a property makes it evaluate the headers of proxies. */
+    public static boolean expectsProxy(Environment environment) {
+        Binder binder = Binder.get(environment);
+        return CloudPlatform.getActive(environment) != null
+                || Stream.of(
+                                "server.request.header.forwarded.strategy", // Replaces the next one in Spring Boot 4.2.
                                 "server.forward-headers-strategy",
                                 "server.tomcat.remoteip.remote-ip-header",
                                 "server.tomcat.remoteip.protocol-header")
-                        .noneMatch(property -> isSet(environment, property))
-                && CloudPlatform.getActive(environment) == null;
+                        .map(property -> binder.bind(property, String.class).orElseGet(() -> ""))
+                        .anyMatch(value -> !value.isBlank() && !value.strip().equalsIgnoreCase("none"));
     }
 
     private static boolean isSet(ConfigurableEnvironment environment, String property) {

@@ -243,6 +243,7 @@ class AgentsTest {
                         "--server.port=" + ports[index],
                         "--management.endpoints.web.exposure.include=health,ha",
                         "--management.endpoint.ha.access=unrestricted",
+                        "--management.endpoint.ha.command-roles=*",
                         // HA Task polls this group, whose indicator runs the query.
                         "--management.endpoint.health.group.readiness.include=db",
                         "--spring.datasource.hikari.connection-test-query=SELECT 1",

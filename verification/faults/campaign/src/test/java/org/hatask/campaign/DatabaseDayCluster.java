@@ -54,6 +54,7 @@ final class DatabaseDayCluster implements AutoCloseable {
                             "--spring.datasource.username=" + primary.user(),
                             "--logging.config=classpath:campaign/logback-node.xml",
                             "--management.endpoints.web.exposure.include=ha",
+                            "--management.endpoint.ha.show-details=always",
                             "--server.address=127.0.0.1",
                             "--server.port=" + ports[node],
                             "--ha.node.id=n" + node,

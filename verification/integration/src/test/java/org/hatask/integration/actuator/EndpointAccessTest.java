@@ -53,8 +53,10 @@ import org.springframework.stereotype.Component;
 class EndpointAccessTest {
 
     private static final String SECRET = "swordfish";
+    private static final String COMMAND_ROLES = "management.endpoint.ha.command-roles";
     private static final String LOCAL = "Host: localhost";
     private static final String PROXIED = LOCAL + "\r\nX-Forwarded-For: 203.0.113.9";
+    private static final String OPERATOR = PROXIED + login("operator");
     private static final String PAUSE = "{\"action\": \"pause\", \"task\": \"desk.sum\", \"why\": \"" + SECRET + "\"}";
     private static final Path ENDPOINT_SOURCE =
             Path.of("../../../modules/actuator/src/main/java/org/hatask/internal/actuator/endpoint/HaEndpoint.java");
@@ -134,6 +136,10 @@ class EndpointAccessTest {
         return User.withUsername(name).password("pw").authorities(authority).build();
     }
 
+    private static String login(String user) {
+        return "\r\nAuthorization: Basic " + HttpHeaders.encodeBasicAuth(user, "pw", UTF_8);
+    }
+
     @BeforeAll
     static void plantSecrets() throws Exception {
         nodes = new TestNodes(
@@ -143,6 +149,7 @@ class EndpointAccessTest {
                         "ha.durable.poll-interval=50ms",
                         "management.endpoint.health.show-details=always",
                         "management.endpoint.ha.access=unrestricted")
+                .withProtectedEndpoint()
                 .withTasksInH2();
         String roles = "management.endpoint.ha.roles=OPERATOR,SCOPE_support";
         nodes.start("mvc", roles);
@@ -159,15 +166,15 @@ class EndpointAccessTest {
             schedules.put("desk.remind", id, Timing.fixedRate(Duration.ofDays(1)), SECRET);
         }
         schedules.runNow("desk.remind", SECRET, null);
-        assertThat(send("mvc", "POST /actuator/ha/durable HTTP/1.1", LOCAL, PAUSE)
+        assertThat(send("mvc", "POST /actuator/ha/durable HTTP/1.1", OPERATOR, PAUSE)
                         .status())
                 .isEqualTo(200);
         for (String node : List.of("mvc", "flux")) {
             await().untilAsserted(() -> {
-                assertThat(get(node, "/status", LOCAL).body()).contains("unknown customer " + SECRET);
-                assertThat(get(node, "/schedules", LOCAL).body()).contains("cannot remind " + SECRET);
-                assertThat(get(node, "/batches/" + batchId, LOCAL).body()).contains(SECRET + "-child");
-                assertThat(get(node, "/history", LOCAL).body()).contains(SECRET);
+                assertThat(get(node, "/status", OPERATOR).body()).contains("unknown customer " + SECRET);
+                assertThat(get(node, "/schedules", OPERATOR).body()).contains("cannot remind " + SECRET);
+                assertThat(get(node, "/batches/" + batchId, OPERATOR).body()).contains(SECRET + "-child");
+                assertThat(get(node, "/history", OPERATOR).body()).contains(SECRET);
             });
         }
     }
@@ -195,10 +202,12 @@ class EndpointAccessTest {
     @ValueSource(strings = {"mvc", "flux"})
     void noPathRevealsASecretAndEachKeepsItsStatusAndNamesTheProperty(String node) throws Exception {
         for (String path : allPaths()) {
-            Reply reply = get(node, path, PROXIED);
+            Reply reply = get(node, path, LOCAL);
 
             assertThat(reply.body()).as(path).doesNotContain(SECRET);
-            assertThat(reply.status()).as(path).isEqualTo(get(node, path, LOCAL).status());
+            assertThat(reply.status())
+                    .as(path)
+                    .isEqualTo(get(node, path, OPERATOR).status());
             if (reply.status() == 200) {
                 assertThat(reply.body()).as(path).contains("management.endpoint.ha.show-details");
             }
@@ -232,71 +241,62 @@ class EndpointAccessTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "         , true,  true,  200",
-        "         , false, false, 403",
-        "customer , true,  true,  403",
-        "customer , false, false, 403",
-        "support  , false, true,  403",
-        "operator , false, true,  200"
-    })
-    void detailsAndCommandsNeedARoleOrALocalRequest(String user, boolean isLocal, boolean getsDetails, int command)
-            throws Exception {
-        String headers = (isLocal ? LOCAL : PROXIED)
-                + (user == null ? "" : "\r\nAuthorization: Basic " + HttpHeaders.encodeBasicAuth(user, "pw", UTF_8));
-        for (String node : List.of("mvc", "flux")) {
-            String report = get(node, "", headers).body();
-            assertThat(report.contains(SECRET)).as(node).isEqualTo(getsDetails);
-            assertThat(report.contains("management.endpoint.ha.command-roles")).isEqualTo(command == 403);
-            assertThat(send(node, "POST /actuator/ha/durable HTTP/1.1", headers, PAUSE)
-                            .status())
-                    .as(node)
-                    .isEqualTo(command);
-        }
-    }
+    @CsvSource({", false, 403", "customer, false, 403", "support, true, 403", "operator, true, 200"})
+    void detailsAndCommandsNeedARoleAlsoOnLocalhost(String user, boolean getsDetails, int command) throws Exception {
+        for (String origin : List.of(LOCAL, PROXIED)) {
+            String headers = origin + (user == null ? "" : login(user));
+            for (String node : List.of("mvc", "flux")) {
+                String report = get(node, "", headers).body();
+                Reply reply = send(node, "POST /actuator/ha/durable HTTP/1.1", headers, PAUSE);
 
-    @ParameterizedTest
-    @ValueSource(strings = {"mvc", "flux"})
-    void aReboundNameAProxyWithoutHeadersAndAForgedMarkAreNotLocal(String node) throws Exception {
-        String mark = "?org.hatask.internal.actuator.endpoint.EndpointAccess.local=true";
-        assertThat(List.of(
-                        get(node, "", "Host: rebound.example"),
-                        get(node, mark, PROXIED),
-                        send(node, "GET /actuator/ha HTTP/1.0", LOCAL, "")))
-                .allSatisfy(reply ->
-                        assertThat(reply.body()).contains("detailsHidden").doesNotContain(SECRET));
+                assertThat(report.contains(SECRET)).as(node).isEqualTo(getsDetails);
+                assertThat(report.contains(COMMAND_ROLES)).as(node).isEqualTo(command == 403);
+                assertThat(reply.status()).as(node).isEqualTo(command);
+            }
+        }
     }
 
     /** Tomcat removes the header, and takes the first address for the client's if all are private. */
     @Test
-    void aServerThatRemovesTheHeadersOfProxiesHasNoLocalRequests() throws Exception {
-        nodes.start(
-                Open.class,
-                "native",
-                "server.forward-headers-strategy=native",
-                "management.endpoint.ha.command-roles=*");
+    void aForgedLoopbackAddressGetsNeitherDetailsNorCommands() throws Exception {
+        nodes.start(Open.class, "proxied", "server.request.header.forwarded.strategy=web-server");
         try {
-            String forged = LOCAL + "\r\nX-Forwarded-For: 127.0.0.1, 10.0.0.9";
+            String forged = LOCAL + "\r\nX-Forwarded-For: 127.0.0.1, 10.0.0.5";
+            Reply drain = send(
+                    "proxied", "POST /actuator/ha HTTP/1.1", forged, "{\"action\": \"drain\", \"node\": \"proxied\"}");
+
+            assertThat(drain.status()).isEqualTo(403);
+            assertThat(drain.body()).contains(COMMAND_ROLES, "set that property to *", "Nothing was changed");
+            assertThat(get("proxied", "/durable", forged).body())
+                    .contains(taskId, "management.endpoint.ha.show-details=always")
+                    .doesNotContain(SECRET);
+        } finally {
+            nodes.stop("proxied");
+        }
+    }
+
+    @Test
+    void commandsForEverybodyRevealNoDetails() throws Exception {
+        nodes.start(Open.class, "open", COMMAND_ROLES + "=*");
+        try {
             String dismiss = "{\"action\": \"dismiss\", \"task\": \"desk.sum\"}";
 
-            assertThat(get("native", "/durable", forged).body())
-                    .contains(taskId)
-                    .doesNotContain(SECRET);
-            assertThat(send("native", "POST /actuator/ha/durable HTTP/1.1", forged, dismiss)
+            assertThat(get("open", "/durable", LOCAL).body()).contains(taskId).doesNotContain(SECRET);
+            assertThat(send("open", "POST /actuator/ha/durable HTTP/1.1", LOCAL, dismiss)
                             .body())
                     .contains("The command was accepted", "\"changed\":0");
         } finally {
-            nodes.stop("native");
+            nodes.stop("open");
         }
     }
 
     @Test
     void theCacheOfSpringBootDoesNotPassDetailsToAnotherReader() throws Exception {
-        nodes.start(Open.class, "cached", "management.endpoint.ha.cache.time-to-live=1h");
+        nodes.start("cached", "management.endpoint.ha.cache.time-to-live=1h");
         try {
-            await().until(() -> get("cached", "/history", LOCAL).body().contains(SECRET));
+            await().until(() -> get("cached", "/history", OPERATOR).body().contains(SECRET));
 
-            assertThat(get("cached", "", LOCAL).body()).contains(SECRET);
+            assertThat(get("cached", "", OPERATOR).body()).contains(SECRET);
             assertThat(get("cached", "", PROXIED).body()).doesNotContain(SECRET);
         } finally {
             nodes.stop("cached");
@@ -306,9 +306,9 @@ class EndpointAccessTest {
     @ParameterizedTest
     @CsvSource({"always, true", "never, false"})
     void theOtherValuesOfShowDetailsApplyToEverybody(String value, boolean getsDetails) throws Exception {
-        nodes.start(Open.class, value, "management.endpoint.ha.show-details=" + value);
+        nodes.start(value, "management.endpoint.ha.show-details=" + value);
         try {
-            for (String headers : List.of(LOCAL, PROXIED)) {
+            for (String headers : List.of(PROXIED, OPERATOR)) {
                 assertThat(get(value, "/durable", headers).body().contains(SECRET))
                         .isEqualTo(getsDetails);
             }
@@ -323,7 +323,7 @@ class EndpointAccessTest {
         return send(node, "GET /actuator/ha" + path + " HTTP/1.1", headers, "");
     }
 
-    /** Avoids the JDK's client, which sends neither HTTP/1.0 nor a foreign {@code Host} header. */
+    /** Avoids the JDK's client, which does not let a test set the {@code Host} header. */
     private static Reply send(String node, String firstLine, String headers, String body) throws IOException {
         String request = firstLine + "\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: "
                 + body.length() + "\r\n" + headers + "\r\n\r\n" + body;

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
@@ -333,12 +334,35 @@ class EndpointOfDevelopersTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"SERVLET, web-server", "SERVLET, framework", "REACTIVE, web-server", "REACTIVE, framework"})
+    void anApplicationThatEvaluatesTheHeadersOfProxiesExposesNothingByDefault(WebApplicationType type, String strategy)
+            throws Exception {
+        try (ConfigurableApplicationContext node =
+                start(type, "ha.console.enabled=true", "server.request.header.forwarded.strategy=" + strategy)) {
+            assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost", "X-Forwarded-For: 127.0.0.1, 10.0.0.5"))
+                    .isEqualTo("404");
+            assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost")).isEqualTo("404");
+        }
+    }
+
+    @Test
+    void theDefaultExposureGivesALocalRequestNeitherDetailsNorCommands() throws Exception {
+        try (ConfigurableApplicationContext node = start(
+                WebApplicationType.SERVLET, "ha.console.enabled=true", "management.endpoint.ha.access=unrestricted")) {
+            assertThat(throughNginx(node, "/actuator/ha").path("detailsHidden").asText())
+                    .contains("management.endpoint.ha.show-details=always");
+            assertThat(ask(node, "POST", "/actuator/ha", "Host: localhost")).isEqualTo("403");
+        }
+    }
+
     @Test
     void aDnsRebindingPageCannotSendCommands() throws Exception {
         try (ConfigurableApplicationContext node = start(
                 WebApplicationType.SERVLET,
                 "management.endpoints.web.exposure.include=ha",
                 "management.endpoint.ha.access=unrestricted",
+                "management.endpoint.ha.command-roles=*",
                 "ha.election.wait=100ms")) {
             assertThat(ask(node, "POST", "/actuator/ha", "Host: evil.example", "X-Forwarded-Host: localhost"))
                     .isEqualTo("403");

@@ -66,6 +66,7 @@ class ScriptCommandsTest {
                         "ha.console.enabled=true",
                         "management.endpoint.ha.access=unrestricted",
                         "OPERATOR_HASH=" + BCrypt.hashpw("secret", BCrypt.gensalt(4)))
+                .withProtectedEndpoint()
                 .withTasksInH2()) {
             nodes.startAll("n2");
             // This file leads the printed address to the node, so that the commands stay unchanged.

@@ -252,7 +252,9 @@ class SpringSecurityTest {
 
     @Test
     void theApplicationsRulesControlAccessAndTheHistoryRecordsTheUser() throws Exception {
-        nodes = new TestNodes(OwnRules.class, "management.endpoint.ha.access=unrestricted").startAll("n1", "n2");
+        nodes = new TestNodes(OwnRules.class, "management.endpoint.ha.access=unrestricted")
+                .withProtectedEndpoint()
+                .startAll("n1", "n2");
 
         awaitCallsReachBoth();
         assertThat(status("/page")).isEqualTo(200);

@@ -199,13 +199,29 @@ class ConsoleServingTest extends DeskFixture {
         }
     }
 
-    /** Chromium resolves every name below {@code localhost}, so such a name stands for that of a load balancer. */
     @ParameterizedTest
-    @ValueSource(strings = {"n1", "n3"})
-    void aReaderWithoutARoleGetsEachViewWithoutDetailsOrCommandsAndLearnsWhy(String node) throws Exception {
-        browser.resize(1440, 900);
-        browser.open(page(node).replace("127.0.0.1", "balancer.localhost"));
-        browser.awaitText("#access", "management.endpoint.ha.roles", "management.endpoint.ha.command-roles");
+    @EnumSource
+    void aReaderWithoutARoleGetsEachViewWithoutDetailsOrCommandsAndLearnsWhy(Stack stack) throws Exception {
+        stack.start(
+                stack.open,
+                "protected",
+                "management.endpoint.ha.show-details=when-authorized",
+                "management.endpoint.ha.command-roles=OPERATOR");
+        try {
+            nodes.awaitAgreement();
+            open("protected");
+            assertEachViewLacksDetailsAndCommands();
+        } finally {
+            nodes.stop("protected");
+        }
+    }
+
+    private void assertEachViewLacksDetailsAndCommands() throws Exception {
+        browser.awaitText(
+                "#access",
+                "management.endpoint.ha.roles",
+                "management.endpoint.ha.show-details=always",
+                "management.endpoint.ha.command-roles");
 
         Map<String, String> views = Map.of(
                 "overview", "Recent events",

@@ -97,10 +97,9 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
         };
     }
 
-    /** Leaves out the mark of a local request, and the caller and the null values of JMX, which passes every parameter of the method. */
+    /** Leaves out the caller and the null values of JMX, which passes every parameter of the method. */
     private static Map<String, Object> givenArguments(InvocationContext context) {
         Map<String, Object> arguments = new HashMap<>(context.getArguments());
-        arguments.remove(EndpointAccess.LOCAL);
         if (!context.canResolve(WebServerNamespace.class)) {
             arguments.remove("caller");
             arguments.values().removeIf(Objects::isNull);

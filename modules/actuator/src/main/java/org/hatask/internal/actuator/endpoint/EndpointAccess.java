@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import org.hatask.internal.actuator.report.HaOverview;
 import org.hatask.internal.actuator.report.HaReport;
 import org.hatask.internal.context.UserContext;
@@ -24,13 +23,11 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 import org.springframework.util.ClassUtils;
-import org.springframework.web.context.request.RequestAttributes;
-import org.springframework.web.context.request.RequestContextHolder;
 
 /**
  * Decides who gets the details of {@link HaEndpoint} over HTTP, and who may send commands. <em>Details</em> are all texts that
- * {@link RedactedJson} hides. Roles are matched as by Spring Boot's health endpoint, and JMX is not restricted, as there. A request is
- * <em>local</em> only if a guard has marked it, so one that passes no guard needs a role. Thread-safe.
+ * {@link RedactedJson} hides. Roles are matched as by Spring Boot's health endpoint, and JMX is not restricted, as there. The origin of a
+ * request never counts, because a proxy on this machine can make each request look local. Thread-safe.
  *
  * @param roles the roles that get details. An empty set means each logged-in user, and {@code *} means everybody
  * @param commandRoles the roles that may send commands, with the same special values
@@ -39,22 +36,13 @@ import org.springframework.web.context.request.RequestContextHolder;
 public record EndpointAccess(Show showDetails, Set<String> roles, Set<String> commandRoles, boolean hasCommands)
         implements OperationInvokerAdvisor {
 
-    /** Marks a local request: as an attribute of a servlet request, and as a parameter with the value {@link #LOCAL_PROOF} in WebFlux. */
-    static final String LOCAL = EndpointAccess.class.getName() + ".local";
-
-    /** Never leaves this process, so no client can send it. */
-    static final String LOCAL_PROOF = UUID.randomUUID().toString();
-
     /** The fields of a response that say what the caller lacks. The console shows their texts. */
     private static final String DETAILS_HIDDEN = "detailsHidden";
 
     private static final String COMMANDS_REFUSED = "commandsRefused";
 
-    private static final String NEVER_LOCAL =
-            " No request is direct if the server evaluates the headers of proxies, as by default on Kubernetes.";
-
-    private static final String COMMANDS_NEED_ROLE = "Commands need a role of management.endpoint.ha.command-roles,"
-            + " or a direct request to localhost without a login." + NEVER_LOCAL;
+    private static final String COMMANDS_NEED_ROLE = "Commands need a role of management.endpoint.ha.command-roles."
+            + " If only operators can reach this port, set that property to * instead.";
 
     /** A reader without details may use only these parameters. Another one, such as a key, would let the reader test guesses. */
     private static final Set<String> OPEN_PARAMETERS = Set.of(
@@ -79,10 +67,9 @@ public record EndpointAccess(Show showDetails, Set<String> roles, Set<String> co
 
     private @Nullable Object invokeOverHttp(
             OperationType type, OperationParameters parameters, OperationInvoker invoker, InvocationContext context) {
-        boolean isLocal = isLocal(context);
         SecurityContext caller = callerOf(context);
-        boolean getsDetails = showDetails.isShown(isLocal || hasRole(caller, roles));
-        boolean mayCommand = (isLocal && caller.getPrincipal() == null) || hasRole(caller, commandRoles);
+        boolean getsDetails = showDetails.isShown(hasRole(caller, roles));
+        boolean mayCommand = hasRole(caller, commandRoles);
         if (type != OperationType.READ && !mayCommand) {
             return refusal(COMMANDS_REFUSED, COMMANDS_NEED_ROLE, "Nothing was changed.");
         }
@@ -97,13 +84,6 @@ public record EndpointAccess(Show showDetails, Set<String> roles, Set<String> co
         return result instanceof HaReport && hasCommands && !mayCommand
                 ? with(EndpointJson.convert(shown), COMMANDS_REFUSED, COMMANDS_NEED_ROLE)
                 : shown;
-    }
-
-    private static boolean isLocal(InvocationContext context) {
-        RequestAttributes servletRequest = RequestContextHolder.getRequestAttributes();
-        return LOCAL_PROOF.equals(context.getArguments().get(LOCAL))
-                || (servletRequest != null
-                        && servletRequest.getAttribute(LOCAL, RequestAttributes.SCOPE_REQUEST) != null);
     }
 
     private static SecurityContext callerOf(InvocationContext context) {
@@ -135,8 +115,8 @@ public record EndpointAccess(Show showDetails, Set<String> roles, Set<String> co
         return "Keys, error messages and other details are hidden. "
                 + (showDetails == Show.NEVER
                         ? "The property management.endpoint.ha.show-details is never."
-                        : "They need a role of management.endpoint.ha.roles, a direct request to localhost,"
-                                + " or management.endpoint.ha.show-details=always." + NEVER_LOCAL);
+                        : "They need a role of management.endpoint.ha.roles. If only operators can reach this port,"
+                                + " set management.endpoint.ha.show-details=always instead.");
     }
 
     private static WebEndpointResponse<Object> refusal(String field, String reason, String consequence) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Protects {@link HaEndpoint} in addition to the application's security rules, which may not exist. With DNS rebinding,
  * a malicious web page can make a browser send requests to a node under the attacker's host name. The guard therefore
  * rejects unauthenticated commands for unknown host names. If the endpoint is exposed only by the defaults for
- * development, the guard also hides the endpoint from remote clients. It tells {@link EndpointAccess} which requests are local. Immutable.
+ * development, the guard also hides the endpoint from remote clients. Immutable.
  */
 public final class EndpointGuard {
 
@@ -62,8 +62,8 @@ public final class EndpointGuard {
      *
      * @param loopbackOnly whether to hide the endpoint from requests that appear to be remote. This is a heuristic,
      *     which a proxy can defeat
-     * @param hidesProxies whether the server removes the headers of proxies before the guard sees them. No request is then local,
-     *     because a forged {@code X-Forwarded-For} can leave a loopback address as the only trace
+     * @param hidesProxies whether the server may remove the headers of proxies before the guard sees them. Each request then appears to
+     *     be remote, because a forged {@code X-Forwarded-For} can leave a loopback address as the only trace
      * @param names the host names of this node, in addition to {@code localhost} and IP addresses
      */
     public EndpointGuard(boolean loopbackOnly, boolean hidesProxies, Stream<String> names) {
@@ -76,8 +76,6 @@ public final class EndpointGuard {
 
     /** The guard's decision about a request. */
     public enum AccessDecision {
-        /** The request is passed to the endpoint as a direct request from this machine. */
-        ALLOW_AS_LOCAL,
         /** The request is passed to the endpoint. */
         ALLOW,
         /** The response pretends that the endpoint does not exist. */
@@ -112,14 +110,8 @@ public final class EndpointGuard {
             return AccessDecision.NOT_FOUND;
         }
         String host = hostWithoutPort(request.host());
-        if (LOOPBACK_HOST.matcher(host).matches()
-                && isLoopback(request.receivedAt())
-                && isLoopback(request.sentFrom())
-                && isDirect(request)) {
-            return AccessDecision.ALLOW_AS_LOCAL;
-        }
         if (loopbackOnly) {
-            return AccessDecision.NOT_FOUND;
+            return appearsLocal(request, host) ? AccessDecision.ALLOW : AccessDecision.NOT_FOUND;
         }
         // DNS rebinding needs a host name, so an IP address is safe.
         boolean isTrustedHost = names.contains(host) || ADDRESS.matcher(host).matches();
@@ -137,8 +129,11 @@ public final class EndpointGuard {
     }
 
     /** HTTP/1.0 counts as forwarded, because nginx with only {@code proxy_pass} may use that version and adds no header. */
-    private boolean isDirect(EndpointRequest request) {
+    private boolean appearsLocal(EndpointRequest request, String host) {
         return !hidesProxies
+                && LOOPBACK_HOST.matcher(host).matches()
+                && isLoopback(request.receivedAt())
+                && isLoopback(request.sentFrom())
                 && !"HTTP/1.0".equals(request.protocol())
                 && request.headers().noneMatch(PROXY_HEADER.asMatchPredicate());
     }

@@ -14,8 +14,6 @@ import org.springframework.http.MediaType;
 import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.http.server.reactive.ServerHttpRequestDecorator;
 import org.springframework.http.server.reactive.ServerHttpResponse;
-import org.springframework.util.LinkedMultiValueMap;
-import org.springframework.util.MultiValueMap;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.web.server.ResponseStatusException;
 import org.springframework.web.server.ServerWebExchange;
@@ -52,25 +50,10 @@ public final class ReactiveEndpointGuard implements WebFilter {
                 .hasElement()
                 .map(loggedIn -> guard.decide(toGuardRequest(request, loggedIn)))
                 .flatMap(decision -> switch (decision) {
-                    case ALLOW_AS_LOCAL -> limitBody(markedAsLocal(exchange), chain);
                     case ALLOW -> limitBody(exchange, chain);
                     case NOT_FOUND -> Mono.error(new ResponseStatusException(HttpStatus.NOT_FOUND));
                     case FORBIDDEN -> refuse(exchange, HttpStatus.FORBIDDEN, EndpointGuard.LOGIN_REQUIRED);
                 });
-    }
-
-    /** Adds a parameter, because Spring Boot calls the endpoint on another thread and passes nothing else of the request. */
-    private static ServerWebExchange markedAsLocal(ServerWebExchange exchange) {
-        MultiValueMap<String, String> parameters =
-                new LinkedMultiValueMap<>(exchange.getRequest().getQueryParams());
-        parameters.set(EndpointAccess.LOCAL, EndpointAccess.LOCAL_PROOF);
-        ServerHttpRequest request = new ServerHttpRequestDecorator(exchange.getRequest()) {
-            @Override
-            public MultiValueMap<String, String> getQueryParams() {
-                return parameters;
-            }
-        };
-        return exchange.mutate().request(request).build();
     }
 
     /** Reads the body of a command here, because the limit of the codecs is the application's and applies to all of its requests. */

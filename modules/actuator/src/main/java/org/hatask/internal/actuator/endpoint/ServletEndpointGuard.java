@@ -9,9 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import org.springframework.web.context.request.RequestAttributes;
-import org.springframework.web.context.request.RequestContextHolder;
-import org.springframework.web.context.request.ServletRequestAttributes;
 
 /** Applies the {@link EndpointGuard} to servlet requests. Thread-safe. */
 public final class ServletEndpointGuard {
@@ -29,18 +26,8 @@ public final class ServletEndpointGuard {
         return (request, response, chain) -> {
             HttpServletRequest http = (HttpServletRequest) request;
             HttpServletResponse answer = (HttpServletResponse) response;
-            if (!isBelow(path.get() + "/", http)) {
+            if (!isBelow(path.get() + "/", http) || (admits(http, answer) && admitsContentType(http, answer))) {
                 chain.doFilter(request, response);
-            } else if (admits(http, answer) && admitsContentType(http, answer)) {
-                // EndpointAccess reads the request from the holder, which nothing else may have filled for Jersey.
-                RequestAttributes previous = RequestContextHolder.getRequestAttributes();
-                RequestContextHolder.setRequestAttributes(
-                        previous == null ? new ServletRequestAttributes(http, answer) : previous);
-                try {
-                    chain.doFilter(request, response);
-                } finally {
-                    RequestContextHolder.setRequestAttributes(previous);
-                }
             }
         };
     }
@@ -72,7 +59,6 @@ public final class ServletEndpointGuard {
     public boolean admits(HttpServletRequest request, HttpServletResponse response) throws IOException {
         EndpointGuard.AccessDecision decision = guard.decide(toGuardRequest(request));
         switch (decision) {
-            case ALLOW_AS_LOCAL -> request.setAttribute(EndpointAccess.LOCAL, true);
             case ALLOW -> {}
             case NOT_FOUND -> response.sendError(HttpServletResponse.SC_NOT_FOUND);
             case FORBIDDEN -> {
@@ -81,8 +67,7 @@ public final class ServletEndpointGuard {
                 response.getOutputStream().write(EndpointGuard.LOGIN_REQUIRED.getBytes(StandardCharsets.UTF_8));
             }
         }
-        return decision == EndpointGuard.AccessDecision.ALLOW
-                || decision == EndpointGuard.AccessDecision.ALLOW_AS_LOCAL;
+        return decision == EndpointGuard.AccessDecision.ALLOW;
     }
 
     private static EndpointGuard.EndpointRequest toGuardRequest(HttpServletRequest request) {

@@ -27,9 +27,9 @@ class EndpointGuardTest {
 
     @ParameterizedTest
     @CsvSource({
-        "127.0.0.1, localhost:8080, ALLOW_AS_LOCAL",
-        "127.0.0.1, 127.0.0.1, ALLOW_AS_LOCAL",
-        "0:0:0:0:0:0:0:1, [::1]:8080, ALLOW_AS_LOCAL",
+        "127.0.0.1, localhost:8080, ALLOW",
+        "127.0.0.1, 127.0.0.1, ALLOW",
+        "0:0:0:0:0:0:0:1, [::1]:8080, ALLOW",
         "10.0.0.1, 10.0.0.1:8080, NOT_FOUND",
         "10.0.0.1, localhost:8080, NOT_FOUND",
         "127.0.0.1, evil.example:8080, NOT_FOUND",
@@ -51,19 +51,18 @@ class EndpointGuardTest {
 
     @ParameterizedTest
     @CsvSource({
-        "false, HTTP/1.1, 127.0.0.1, localhost, ALLOW_AS_LOCAL",
-        "false, HTTP/2.0, ::1, localhost, ALLOW_AS_LOCAL",
-        "false, HTTP/1.1, 127.0.0.1, rebound.example, ALLOW",
-        "false, HTTP/1.0, 127.0.0.1, localhost, ALLOW",
-        "false, HTTP/1.1, 203.0.113.9, localhost, ALLOW",
-        "true, HTTP/1.1, 127.0.0.1, localhost, ALLOW"
+        "false, HTTP/1.1, 127.0.0.1, ALLOW",
+        "false, HTTP/2.0, ::1, ALLOW",
+        "false, HTTP/1.0, 127.0.0.1, NOT_FOUND",
+        "false, HTTP/1.1, 203.0.113.9, NOT_FOUND",
+        "true, HTTP/1.1, 127.0.0.1, NOT_FOUND"
     })
     void aRequestIsLocalOnlyIfNothingSuggestsAProxy(
-            boolean hidesProxies, String protocol, String sentFrom, String host, AccessDecision answer) {
-        EndpointRequest request =
-                new EndpointRequest("/actuator/ha", false, false, protocol, "127.0.0.1", sentFrom, host, Stream.of());
+            boolean hidesProxies, String protocol, String sentFrom, AccessDecision answer) {
+        EndpointRequest request = new EndpointRequest(
+                "/actuator/ha", false, false, protocol, "127.0.0.1", sentFrom, "localhost", Stream.of());
 
-        assertThat(new EndpointGuard(false, hidesProxies, Stream.empty()).decide(request))
+        assertThat(new EndpointGuard(true, hidesProxies, Stream.empty()).decide(request))
                 .isEqualTo(answer);
     }
 

@@ -75,6 +75,7 @@ class DatabaseOnlyIT {
         return new SpringApplicationBuilder(BillingApplication.class)
                 .main(BillingApplication.class)
                 .properties("server.port=0", "server.address=127.0.0.1", KEY)
+                .properties("management.endpoint.ha.show-details=always")
                 .run(arguments);
     }
 }

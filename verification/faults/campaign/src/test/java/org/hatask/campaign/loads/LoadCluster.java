@@ -125,6 +125,7 @@ final class LoadCluster implements AutoCloseable {
                         "--logging.config=classpath:campaign/logback-node.xml",
                         "--logging.level.org.hatask.internal.link.LinkTransport=debug",
                         "--management.endpoints.web.exposure.include=ha",
+                        "--management.endpoint.ha.show-details=always",
                         "--server.address=127.0.0.1",
                         "--server.port=" + port,
                         // The client must not lose a request to a full backlog, or to a connection that Tomcat closes.

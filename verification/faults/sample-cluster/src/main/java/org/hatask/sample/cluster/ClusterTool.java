@@ -190,11 +190,8 @@ public final class ClusterTool {
                         environment.getOrDefault("DESK_DB_USER", "sa"),
                         environment.getOrDefault("DESK_DB_PASSWORD", ""));
         // The nodes listen only on the loopback address, so the console and operator commands can be open.
-        List<String> properties = new ArrayList<>(List.of(
-                "--ha.console.enabled=true",
-                "--management.endpoint.ha.access=unrestricted",
-                // Otherwise no request would be local on a cloud platform.
-                "--server.forward-headers-strategy=none"));
+        List<String> properties =
+                new ArrayList<>(List.of("--ha.console.enabled=true", "--management.endpoint.ha.access=unrestricted"));
         properties.addAll(moreProperties);
         if (sessionTimeout != null) {
             properties.add("--ha.coordination.session-timeout=" + sessionTimeout.toMillis() + "ms");

@@ -50,7 +50,10 @@ final class NodeProcess implements AutoCloseable {
                         "--ha.node.id=" + id,
                         "--ha.node.host=127.0.0.1",
                         "--desk.disk=" + disk,
+                        // The sample has no login, so the endpoint may be open only on the loopback address.
                         "--server.address=127.0.0.1",
+                        "--management.endpoint.ha.show-details=always",
+                        "--management.endpoint.ha.command-roles=*",
                         "--server.port=" + port,
                         "--ha.link.port=" + linkPort)
                 .arguments(properties)

@@ -249,6 +249,8 @@ class CoexistenceTest {
     @Test
     void theEndpointIsExposedWithTheDevelopmentServerUnlessTheApplicationChooses() {
         assertThat(exposed(new MockEnvironment())).isEqualTo("health,ha");
+        assertThat(exposed(new MockEnvironment().withProperty("server.request.header.forwarded.strategy", "NONE")))
+                .isEqualTo("health,ha");
         assertThat(exposed(new MockEnvironment().withProperty("management.endpoints.web.exposure.include", "info")))
                 .isEqualTo("info");
         assertThat(exposed(new MockEnvironment().withProperty("management.endpoints.web.exposure.include[0]", "info")))
@@ -257,6 +259,7 @@ class CoexistenceTest {
                 "ha.standalone=true",
                 "ha.zookeeper.connect-string=zk:2181",
                 "ha.coordination.type=jdbc",
+                "server.request.header.forwarded.strategy=web-server",
                 "server.forward-headers-strategy=native")) {
             String[] parts = property.split("=");
             assertThat(exposed(new MockEnvironment().withProperty(parts[0], parts[1])))
