@@ -316,7 +316,7 @@ class HostileRowsTest {
 
     private static String refusal(String value) {
         try {
-            codec.readStoredArguments(PLACE, arguments(value), codec.version());
+            codec.readStoredArguments(PLACE, arguments(value));
             return "";
         } catch (CodecException e) {
             return e.getMessage();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ApplicationVersion(String number) {
 
-    public static final ApplicationVersion NONE = new ApplicationVersion("");
+    private static final ApplicationVersion NONE = new ApplicationVersion("");
 
     /** Matches {@code 7}, {@code v1.2} and {@code 1.2.3-SNAPSHOT}, but no Git hash. */
     private static final Pattern VERSION =
@@ -41,10 +41,5 @@ public record ApplicationVersion(String number) {
 
     private long[] parts() {
         return Stream.of(number.split("\\.")).mapToLong(Long::parseLong).toArray();
-    }
-
-    @Override
-    public String toString() {
-        return number.isEmpty() ? "no version number" : "version " + number;
     }
 }

@@ -66,7 +66,6 @@ public class TaskCodec {
     private final StateFormat format;
     private final StateFormat storeFormat;
     private final Iterable<TaskMigration> migrations;
-    private final ApplicationVersion version;
     private final Set<String> tasksWithLostExceptions = ConcurrentHashMap.newKeySet();
     private final Set<String> tasksWithFailedMigrations = ConcurrentHashMap.newKeySet();
     private final Map<String, TaskFormats> formats = new ConcurrentHashMap<>();
@@ -85,33 +84,25 @@ public class TaskCodec {
      *     the task's method does not declare them
      * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
      * @param migrations iterated only when a value cannot be read
-     * @param version the version of the application on this node
      */
     public TaskCodec(
             int maxMessageSize,
             int maxPayload,
             Collection<String> packages,
             ApplicationBeans beans,
-            Iterable<TaskMigration> migrations,
-            ApplicationVersion version) {
+            Iterable<TaskMigration> migrations) {
         this.format = new StateFormat(maxMessageSize - ENVELOPE_BYTES, packages, beans);
         this.storeFormat = format.forPayloadsOf(maxPayload);
         this.migrations = migrations;
-        this.version = version;
     }
 
-    /** Creates a codec for an application without a version, whose task store takes a quarter of a message. */
+    /** Creates a codec for an application whose task store takes a quarter of a message. */
     public TaskCodec(
             int maxMessageSize,
             Collection<String> packages,
             ApplicationBeans beans,
             Iterable<TaskMigration> migrations) {
-        this(maxMessageSize, maxMessageSize / 4, packages, beans, migrations, ApplicationVersion.NONE);
-    }
-
-    /** Returns the version that must be stored with the arguments and checkpoints that this node writes. */
-    public ApplicationVersion version() {
-        return version;
+        this(maxMessageSize, maxMessageSize / 4, packages, beans, migrations);
     }
 
     private TaskFormats formats(TaskDefinition task) {
@@ -164,38 +155,18 @@ public class TaskCodec {
         return task.signature().resultType() == void.class || task.signature().resultType() == Void.class;
     }
 
-    /**
-     * Reads the values as they are, or else as the migrations rewrite them.
-     *
-     * <p>A field that this node's class lacks was either removed since the values were written, or is new to this node. Only a higher
-     * version proves the removal.
-     *
-     * @param writer the version that has written the values; null to drop all unknown fields
-     * @param unlessRemoved the policy for an unknown field that may be new
-     */
-    private @Nullable Object[] read(
-            String task,
-            Kind kind,
-            StateFormat.Values values,
-            byte[] json,
-            @Nullable ApplicationVersion writer,
-            Policy unlessRemoved) {
-        Policy policy = writer == null || version.isHigherThan(writer) ? Policy.DROP : unlessRemoved;
+    /** Reads the values as they are, or else as the migrations rewrite them. */
+    private @Nullable Object[] read(String task, Kind kind, StateFormat.Values values, byte[] json) {
         try {
-            return values.with(policy).read(json, null);
+            return values.read(json, null);
         } catch (ValueCodecException e) {
             if (!migrations.iterator().hasNext()) {
-                throw unreadable(task, kind, e.getMessage() + remedy(e, writer), e);
+                throw unreadable(task, kind, e.getMessage() + remedy(e), e);
             }
-            // A migration that converts older values may leave their old fields in the tree. The migrations also run
-            // for newer values, and then a change elsewhere in the tree must not excuse the loss of a field.
-            boolean mayBeNewer =
-                    e instanceof UnknownField.RefusedException || (writer != null && writer.isHigherThan(version));
             try {
-                return values.with(mayBeNewer ? policy : Policy.DROP)
-                        .readMigrated(json, tree -> migrate(task, kind, tree));
+                return values.readMigrated(json, tree -> migrate(task, kind, tree));
             } catch (ValueCodecException remaining) {
-                throw unreadable(task, kind, remaining.getMessage() + remedy(remaining, writer), remaining);
+                throw unreadable(task, kind, remaining.getMessage() + remedy(remaining), remaining);
             } catch (RuntimeException failure) {
                 if (tasksWithFailedMigrations.add(task)) {
                     log.warn(
@@ -205,17 +176,14 @@ public class TaskCodec {
                 }
                 // The message of the failure may contain data, which the status must not show.
                 String type = failure.getClass().getName();
-                throw unreadable(
-                        task, kind, e.getMessage() + ", and the migration threw " + type + remedy(e, writer), failure);
+                throw unreadable(task, kind, e.getMessage() + ", and the migration threw " + type + remedy(e), failure);
             }
         }
     }
 
-    private String remedy(ValueCodecException problem, @Nullable ApplicationVersion writer) {
+    private static String remedy(ValueCodecException problem) {
         return problem instanceof UnknownField.RefusedException
-                ? ". If the field is new, run a version that has it. If it was removed, remove it in a TaskMigration bean,"
-                        + " or raise spring.application.version in each release (the writer had " + writer
-                        + ", this node has " + version + ")"
+                ? ". If the field is new, run a version that has it. If it was removed, remove it in a TaskMigration bean"
                 : ". Run a version that can read the value, or convert it in a TaskMigration bean";
     }
 
@@ -262,36 +230,19 @@ public class TaskCodec {
      *
      * @throws CodecException if the arguments do not match the declared types, or if a field would be lost
      */
-    public @Nullable Object[] readArguments(TaskDefinition task, byte[] json, ApplicationVersion caller) {
-        return read(
-                task.name(),
-                Kind.ARGUMENTS,
-                formats(task).arguments().withRawArrays(),
-                json,
-                caller,
-                Policy.DROP_IF_EMPTY);
-    }
-
-    /** Deserializes the arguments of a call that this node has made. */
     public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
-        return readArguments(task, json, version);
+        StateFormat.Values values = formats(task).arguments().withRawArrays().with(Policy.DROP_IF_EMPTY);
+        return read(task.name(), Kind.ARGUMENTS, values, json);
     }
 
     /**
      * Deserializes arguments from the task store.
      *
-     * @param writer the version that has serialized them; null if the row does not tell, so that all unknown fields are dropped
      * @throws CodecException if the arguments do not match the declared types, or if a field would be lost
      */
-    public @Nullable Object[] readStoredArguments(
-            TaskDefinition task, String json, @Nullable ApplicationVersion writer) {
-        return read(
-                task.name(),
-                Kind.ARGUMENTS,
-                formats(task).arguments(),
-                json.getBytes(StandardCharsets.UTF_8),
-                writer,
-                Policy.REFUSE);
+    public @Nullable Object[] readStoredArguments(TaskDefinition task, String json) {
+        StateFormat.Values values = formats(task).arguments().with(Policy.REFUSE);
+        return read(task.name(), Kind.ARGUMENTS, values, json.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Compares two deserialized argument lists by their state, without {@code equals}. */
@@ -386,7 +337,7 @@ public class TaskCodec {
         }
         try {
             // The method has run, so the caller gets the fields that its version knows.
-            return result == null ? null : read(task, Kind.RESULT, result, json, null, Policy.DROP)[0];
+            return result == null ? null : read(task, Kind.RESULT, result, json)[0];
         } catch (CodecException e) {
             throw new TaskResultException(
                     "Task " + task + " was executed and is not retried. " + e.getMessage() + ".", task, null, null, e);
@@ -411,11 +362,10 @@ public class TaskCodec {
     /**
      * Deserializes a checkpoint.
      *
-     * @param writer as in {@link #readStoredArguments}
      * @throws CodecException if the checkpoint does not match the type
      */
-    public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type, @Nullable ApplicationVersion writer) {
-        Object checkpoint = readSaved(task, "checkpoint", json, type, writer);
+    public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type) {
+        Object checkpoint = readSaved(task, "checkpoint", json, type);
         if (!type.isInstance(checkpoint)) {
             throw new CodecException(
                     "The checkpoint of task " + task + " cannot be deserialized as " + type.getName(), null);
@@ -453,15 +403,13 @@ public class TaskCodec {
      * Deserializes a checkpoint or the result of a step.
      *
      * @param name the key of the value in the tree of a migration
-     * @param writer as in {@link #readStoredArguments}
      * @throws CodecException if the value does not match the type
      */
-    public @Nullable Object readSaved(
-            TaskDefinition task, String name, byte[] json, Class<?> type, @Nullable ApplicationVersion writer) {
+    public @Nullable Object readSaved(TaskDefinition task, String name, byte[] json, Class<?> type) {
         StateFormat.Values values = storeFormat
                 .values(Map.of(name, type), task.signature().method().getDeclaringClass(), signature(task))
                 .with(new Layout.Undeclared());
-        return read(task.name(), Kind.CHECKPOINT, values, json, writer, Policy.REFUSE)[0];
+        return read(task.name(), Kind.CHECKPOINT, values.with(Policy.REFUSE), json)[0];
     }
 
     // Errors

@@ -6,15 +6,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.Trace;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The context of a submitter, which is stored with a durable task. In the stored text, the first line has the values,
  * and each further line has a header of the trace as {@code name: value}. The last line is the
- * <em>stamp</em>, such as {@code version=2.4}: the version of the application that has serialized the task's arguments. A row of format 1 has
- * no stamp, and a node of that format ignores the line.
+ * <em>stamp</em> {@code version=}, which only nodes of formats 2 and 3 read. They drop the unknown fields of the arguments if the stamp
+ * is missing, or names a lower version of the application than theirs.
  *
  * @param values the result of {@code CallerContext.captureForStore}, which includes the user
  */
@@ -24,9 +22,6 @@ public record StoredContext(String values, Trace trace) {
     static final int MAX_TRACE_LENGTH = 2000;
 
     private static final String STAMP = "\nversion=";
-
-    /** The room for the stamp within {@link #MAX_TRACE_LENGTH}, because a node of format 1 counts it as a header. */
-    private static final int MAX_STAMP_LENGTH = 80;
 
     /** Allows only printable ASCII, because trace values can appear in logs. */
     private static final Pattern HEADER = Pattern.compile("([!-9;-~]+): ([ -~]*)");
@@ -45,18 +40,8 @@ public record StoredContext(String values, Trace trace) {
     }
 
     /** Adds the stamp to the result of {@link #text}. Code that copies stored arguments copies their context with its stamp instead. */
-    public static String stamp(String text, ApplicationVersion writer) {
-        return text + STAMP + writer.number();
-    }
-
-    /** Returns the version in the stamp of a stored text, or null if the text has no stamp. */
-    public static @Nullable ApplicationVersion writer(String text) {
-        int start = text.lastIndexOf(STAMP);
-        if (start < 0) {
-            return null;
-        }
-        int end = text.indexOf('\n', start + 1);
-        return ApplicationVersion.of(text.substring(start + STAMP.length(), end < 0 ? text.length() : end));
+    public static String stamp(String text) {
+        return text + STAMP;
     }
 
     private static Map<String, String> parseHeaders(String lines) {
@@ -82,7 +67,7 @@ public record StoredContext(String values, Trace trace) {
                 .sorted(Comparator.comparingInt(String::length))
                 .toList();
         for (String line : shortestFirst) {
-            if (lines.length() + line.length() < MAX_TRACE_LENGTH - MAX_STAMP_LENGTH) {
+            if (lines.length() + line.length() < MAX_TRACE_LENGTH - STAMP.length()) {
                 lines.append('\n').append(line);
             }
         }

@@ -2,15 +2,12 @@ package org.hatask.internal.link;
 
 import java.util.Collection;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.CallKeys;
 import org.hatask.internal.attempt.Outcome;
@@ -18,7 +15,6 @@ import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.attempt.SlotListener;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.attempt.Trace;
-import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.definition.TaskDefinition;
@@ -37,13 +33,8 @@ import org.slf4j.LoggerFactory;
  * arguments are deserialized only when the task is executed. Stateless; runs on the thread that reads the link.
  *
  * @param registry called for every call, and must not block
- * @param members finds the record of a member by its id; called for every call, and must not block
  */
-public record TaskReceiver(
-        Supplier<TaskRegistry> registry,
-        TaskCodec codec,
-        TaskExecutor executor,
-        Function<String, Optional<Node>> members) {
+public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, TaskExecutor executor) {
 
     private static final Logger log = LoggerFactory.getLogger(TaskReceiver.class);
 
@@ -126,20 +117,11 @@ public record TaskReceiver(
         // Attached before the start. Otherwise the link's thread would serialize the result of a fast task.
         running.whenComplete((outcome, error) -> responder.accept(toResponse(call, task, outcome, error)));
         try {
-            executor.submitRemote(
-                    attempt, () -> codec.readArguments(task, body.arguments(), versionOf(caller)), running::complete);
+            executor.submitRemote(attempt, () -> codec.readArguments(task, body.arguments()), running::complete);
         } catch (RuntimeException | Error e) {
             // The attempt may have started, so report an unknown outcome and not a refusal.
             running.completeExceptionally(e);
         }
-    }
-
-    /** Ignores the record of another incarnation, which may have run another version under the same id. */
-    private ApplicationVersion versionOf(PeerId caller) {
-        return ApplicationVersion.of(members.apply(caller.nodeId())
-                .filter(member -> member.incarnation().equals(caller.incarnation()))
-                .map(Node::version)
-                .orElse(null));
     }
 
     /** Returns how deeply a call is nested in other task calls, or 0 if the header is missing or malformed. */

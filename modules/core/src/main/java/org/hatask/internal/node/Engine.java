@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.balance.AvoidingChooser;
@@ -137,8 +136,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 settings.maxPayload(),
                 settings.applicationPackages(),
                 beans.getBean(KnownBeans.class),
-                () -> beans.getBeanProvider(TaskMigration.class).orderedStream().iterator(),
-                ApplicationVersion.of(self().version()));
+                () -> beans.getBeanProvider(TaskMigration.class).orderedStream().iterator());
         callers = CallerContexts.detect(settings, beans);
         invoker = new TaskInvoker(registrar.proxies(), callers.context());
         submissionCheck = new SubmissionCheck(beans, registrar.proxies(), callers.context());
@@ -250,8 +248,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     }
 
     private LinkTransport newTransport(Connector connector) {
-        TaskReceiver receiver = new TaskReceiver(
-                this::tasks, codec, executor, id -> cluster.state().view().member(id));
+        TaskReceiver receiver = new TaskReceiver(this::tasks, codec, executor);
         Supplier<NodeReport> report = () -> HealthReports.own(executor, callCounter)
                 .withEpoch(cluster.election().mastership().heldEpoch());
         return new LinkTransport(

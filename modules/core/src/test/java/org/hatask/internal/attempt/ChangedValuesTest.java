@@ -16,21 +16,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import kotlin.KotlinVersion;
 import kotlin.collections.CollectionsKt;
 import kotlin.collections.MapsKt;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.HaTask;
 import org.hatask.TaskResultException;
-import org.hatask.internal.definition.KotlinFunctions;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.spi.TaskMigration;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -150,7 +146,7 @@ class ChangedValuesTest {
         String json = "{'to':{'street':'a','city':'Rome'}}";
         assertUnreadable(() -> read("street", json), "city is missing");
 
-        migrate(stored -> stored.put("city", ((Map<?, ?>) stored.get("to")).get("city")));
+        migrate(stored -> stored.put("city", fields(stored.get("to")).remove("city")));
         assertThat(read("street", json)).containsExactly(new Street("a"), "Rome");
     }
 
@@ -159,27 +155,15 @@ class ChangedValuesTest {
         Parcel parcel = new Parcel(new Address("a", null));
 
         assertThat(call("letter", "parcel", new Letter(null, new Street("a")))).containsExactly(parcel);
-        assertThat(readStored("parcel", "{'item':{'weight':1,'to':{'street':'a'}}}", "1", "2"))
+        assertThat(read("parcel", "{'item':{'weight':0,'to':{'street':'a'}}}"))
                 .containsExactly(parcel);
     }
 
-    @ParameterizedTest
-    @CsvSource({"2.0, 1.0", "1.10, 1.9", "1.0, 1.0.0", "1.0-1, 1.0-2", "'', ''", "'', 2", "1, ''", "0a1b2c3, 9f8e7d6"})
-    void anUnknownFieldIsUnreadableUnlessTheReaderIsProvablyNewer(String writer, String reader) {
-        String json = "{'to':{'street':'a','city':'s3cret'}}";
-
-        assertUnreadable(() -> readStored("plain", json, writer, reader), "the field city is not declared");
-        assertUnreadable(() -> readStored("plain", json, writer, reader), "spring.application.version");
-        assertThat(readStored("plain", "{'to':{'street':'a','city':null}}", writer, reader))
-                .containsExactly(new Street("a"));
-    }
-
     @Test
-    void aHigherVersionDropsARemovedFieldAndSoDoesEveryReaderOfFormat1() {
-        String json = "{'to':{'street':'a','city':'Rome'}}";
-
-        assertThat(readStored("plain", json, "1.9", "v1.10.0-SNAPSHOT")).containsExactly(new Street("a"));
-        assertThat(readStored("plain", json, null, "")).containsExactly(new Street("a"));
+    void anUnknownFieldIsUnreadableUnlessItIsNull() {
+        assertUnreadable(
+                () -> readStored("plain", "{'to':{'street':'a','city':'s3cret'}}"), "the field city is not declared");
+        assertThat(readStored("plain", "{'to':{'street':'a','city':null}}")).containsExactly(new Street("a"));
     }
 
     @Test
@@ -207,7 +191,7 @@ class ChangedValuesTest {
                     new String(codec.writeArguments(task("extended"), new Object[] {new Extended("a", empty)}), UTF_8);
 
             assertThat(read("plain", json)).as(json).containsExactly(new Street("a"));
-            assertUnreadable(() -> readStored("plain", json, "", ""), "the field extra");
+            assertUnreadable(() -> readStored("plain", json), "the field extra");
         }
         assertThat(read("plain", "{'to':{'first':[],'street':'a','shared':{'.ref':2}}}"))
                 .containsExactly(new Street("a"));
@@ -231,23 +215,25 @@ class ChangedValuesTest {
     }
 
     @Test
-    void aMigrationRemovesAFieldWithoutAVersionButAnUnrelatedChangeDoesNot() {
+    void aMigrationRemovesAFieldButAnUnrelatedChangeDoesNot() {
         String json = "{'to':{'street':'a','city':'s3cret'}}";
         migrate(stored -> fields(stored.get("to")).put("street", "b"));
-        assertUnreadable(() -> readStored("plain", json, "", ""), "the field city");
+        assertUnreadable(() -> readStored("plain", json), "the field city");
 
         migrate(stored -> fields(stored.get("to")).remove("city"));
-        assertThat(readStored("plain", json, "", "")).containsExactly(new Street("b"));
+        assertThat(readStored("plain", json)).containsExactly(new Street("b"));
     }
 
     @Test
-    void aMigrationMayLeaveTheOldNameOfAFieldUnlessTheWriterIsNewer() {
+    void aMigrationMustRemoveTheOldNameOfAField() {
         String json = "{'to':{'road':'a'}}";
         migrate(stored ->
                 fields(stored.get("to")).put("street", fields(stored.get("to")).get("road")));
 
-        assertThat(readStored("plain", json, "", "")).containsExactly(new Street("a"));
-        assertUnreadable(() -> readStored("plain", json, "2", "1"), "the field road");
+        assertUnreadable(() -> readStored("plain", json), "the field road");
+
+        migrate(stored -> fields(stored.get("to")).remove("road"));
+        assertThat(readStored("plain", json)).containsExactly(new Street("a"));
     }
 
     @Test
@@ -261,14 +247,6 @@ class ChangedValuesTest {
         assertThat(call("move", "noted", 1L, 2L)).containsExactly(null, 1L, 2L);
         assertThat(call("move", "optional", 1L, 2L)).containsExactly(1L, 2L, Optional.empty());
         assertUnreadable(() -> call("move", "flagged", 1L, 2L), "urgent is missing");
-    }
-
-    @Test
-    void aParameterOfKotlinAcceptsNullOnlyIfItsTypeDoes() throws Exception {
-        assertThat(KotlinFunctions.acceptsNull(KotlinVersion.class.getMethod("equals", Object.class), 0))
-                .isTrue();
-        assertThat(KotlinFunctions.acceptsNull(KotlinVersion.class.getMethod("compareTo", KotlinVersion.class), 0))
-                .isFalse();
     }
 
     @Test
@@ -292,12 +270,12 @@ class ChangedValuesTest {
         byte[] json = codec.writeCheckpoint(task("move"), new Price(1999));
         byte[] moved = new String(json, UTF_8).replace("org.hatask", "com.gone").getBytes(UTF_8);
 
-        assertThat(codec.readCheckpoint(task("move"), json, Cost.class, codec.version()))
+        assertThat(codec.readCheckpoint(task("move"), json, Cost.class))
                 .isEqualTo(new Cost(1999));
-        assertThat(codec.readCheckpoint(task("move"), moved, Cost.class, codec.version()))
+        assertThat(codec.readCheckpoint(task("move"), moved, Cost.class))
                 .isEqualTo(new Cost(1999));
         assertUnreadable(
-                () -> codec.readCheckpoint(task("move"), json, Amount.class, codec.version()), "checkpoint.value");
+                () -> codec.readCheckpoint(task("move"), json, Amount.class), "checkpoint.value");
     }
 
     @Test
@@ -330,7 +308,7 @@ class ChangedValuesTest {
         });
 
         assertThat(codec.readResult(task("exactOrder"), result)).isEqualTo(new Amount(1999));
-        assertThat(codec.readCheckpoint(task("exactOrder"), checkpoint, Amount.class, codec.version()))
+        assertThat(codec.readCheckpoint(task("exactOrder"), checkpoint, Amount.class))
                 .isEqualTo(new Amount(7));
     }
 
@@ -383,11 +361,8 @@ class ChangedValuesTest {
         return codec.readArguments(task(reader), json.replace('\'', '"').getBytes(UTF_8));
     }
 
-    /** @param writer null for a row of format 1 */
-    private Object[] readStored(String task, String json, @Nullable String writer, String reader) {
-        return new TaskCodec(1024 * 1024, 1024, List.of(), value -> false, migrations, ApplicationVersion.of(reader))
-                .readStoredArguments(
-                        task(task), json.replace('\'', '"'), writer == null ? null : ApplicationVersion.of(writer));
+    private Object[] readStored(String task, String json) {
+        return codec.readStoredArguments(task(task), json.replace('\'', '"'));
     }
 
     @SuppressWarnings("unchecked")

@@ -158,7 +158,7 @@ class TaskCodecTest {
             assertThat(codec.readResult(task, result)).isInstanceOf(Note.class);
             assertThatExceptionOfType(CodecException.class)
                     .isThrownBy(
-                            () -> codec.readStoredArguments(task, new String(arguments, StandardCharsets.UTF_8), null))
+                            () -> codec.readStoredArguments(task, new String(arguments, StandardCharsets.UTF_8)))
                     .withMessageContaining("names an array that is not in the data");
             assertThatExceptionOfType(TaskResultException.class)
                     .isThrownBy(() -> codec.readStoredResult(task, new String(result, StandardCharsets.UTF_8)))
@@ -227,7 +227,7 @@ class TaskCodecTest {
     @Test
     void theSizeOfAMessageDoesNotLimitAStoredValue() {
         TaskCodec withLargeStore =
-                new TaskCodec(64 * 1024, 200_000, List.of(), value -> false, List.of(), ApplicationVersion.NONE);
+                new TaskCodec(64 * 1024, 200_000, List.of(), value -> false, List.of());
         TaskDefinition store = Tasks.of(Desk.class, "store");
         Note large = new Note("€".repeat(199_000));
 
@@ -236,9 +236,9 @@ class TaskCodecTest {
         String result = new String(withLargeStore.writeResult(store, large), StandardCharsets.UTF_8);
         byte[] checkpoint = withLargeStore.writeCheckpoint(store, large);
 
-        assertThat(withLargeStore.readStoredArguments(store, arguments, null)).containsExactly(large);
+        assertThat(withLargeStore.readStoredArguments(store, arguments)).containsExactly(large);
         assertThat(withLargeStore.readStoredResult(store, result)).isEqualTo(large);
-        assertThat(withLargeStore.readCheckpoint(store, checkpoint, Note.class, null))
+        assertThat(withLargeStore.readCheckpoint(store, checkpoint, Note.class))
                 .isEqualTo(large);
     }
 
@@ -288,16 +288,16 @@ class TaskCodecTest {
 
     @Test
     void aCheckpointIsReadAsTheRequestedTypeOrRefused() {
-        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, trade), Trade.class, codec.version()))
+        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, trade), Trade.class))
                 .isEqualTo(trade);
-        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, 7), Integer.class, codec.version()))
+        assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, 7), Integer.class))
                 .isEqualTo(7);
         assertThat((Object) codec.readCheckpoint(
-                        book, codec.writeCheckpoint(book, List.of(7L)), List.class, codec.version()))
+                        book, codec.writeCheckpoint(book, List.of(7L)), List.class))
                 .isEqualTo(List.of(7L));
         assertThatExceptionOfType(CodecException.class)
                 .isThrownBy(() ->
-                        codec.readCheckpoint(book, codec.writeCheckpoint(book, "x"), Trade.class, codec.version()));
+                        codec.readCheckpoint(book, codec.writeCheckpoint(book, "x"), Trade.class));
     }
 
     @Test

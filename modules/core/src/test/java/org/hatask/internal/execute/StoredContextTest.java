@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.Trace;
 import org.junit.jupiter.api.Test;
 
@@ -32,22 +31,23 @@ class StoredContextTest {
 
     @Test
     void theStampIsNoHeaderAndLeavesRoomForTheHeaders() {
-        ApplicationVersion version = ApplicationVersion.of("2.4.0-SNAPSHOT");
         Map<String, String> headers = Map.of("b3", "1", "baggage", "b".repeat(StoredContext.MAX_TRACE_LENGTH - 20));
 
-        String text = StoredContext.stamp(new StoredContext("\tann", Trace.of(headers)).text(), version);
+        String text = StoredContext.stamp(new StoredContext("\tann", Trace.of(headers)).text());
 
-        assertThat(StoredContext.writer(text)).isEqualTo(version);
+        assertThat(text).endsWith("\nversion=");
         assertThat(StoredContext.parse(text).values()).isEqualTo("\tann");
         assertThat(headersOf(text)).isEqualTo(Map.of("b3", "1"));
     }
 
     @Test
-    void onlyATextOfFormat1HasNoWriter() {
-        assertThat(StoredContext.writer("\tann\nb3: version=1")).isNull();
-        assertThat(StoredContext.writer(StoredContext.stamp("", ApplicationVersion.NONE)))
-                .isEqualTo(ApplicationVersion.NONE);
-        assertThat(StoredContext.writer("\nversion=\u0007")).isEqualTo(ApplicationVersion.NONE);
+    void theLongestHeadersThatAreStoredAreReadBesideTheStamp() {
+        for (int length = StoredContext.MAX_TRACE_LENGTH - 30; length < StoredContext.MAX_TRACE_LENGTH; length++) {
+            Map<String, String> headers = Map.of("b3", "1", "baggage", "b".repeat(length));
+
+            assertThat(headersOf(StoredContext.stamp(new StoredContext("", Trace.of(headers)).text())))
+                    .containsKey("b3");
+        }
     }
 
     private static Map<String, String> headersOf(String text) {

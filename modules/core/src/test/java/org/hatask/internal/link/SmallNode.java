@@ -3,7 +3,6 @@ package org.hatask.internal.link;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.HaTask;
 import org.hatask.internal.attempt.Attempt;
@@ -89,7 +88,7 @@ final class SmallNode {
                 () -> self,
                 ClusterKeys.of(TestNode.KEY),
                 Tasks.CODEC,
-                new TaskReceiver(() -> registry, Tasks.CODEC, executor, id -> Optional.empty()),
+                new TaskReceiver(() -> registry, Tasks.CODEC, executor),
                 () -> NodeReport.capture(executor.inFlight(), List.of()),
                 settings,
                 connector,

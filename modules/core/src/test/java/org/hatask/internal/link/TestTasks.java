@@ -12,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,7 +28,6 @@ import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.TaskResultException;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskCodec;
@@ -90,7 +88,7 @@ final class TestTasks {
                 .when(attempts)
                 .stopForDepartedCaller(any());
         TaskRegistry registry = new TaskRegistry(definitions.length == 0 ? List.of(ECHO) : List.of(definitions));
-        receiver = new TaskReceiver(() -> registry, new Codec(), executor, id -> Optional.empty());
+        receiver = new TaskReceiver(() -> registry, new Codec(), executor);
     }
 
     static CompletableFuture<Outcome> succeeded(String value) {
@@ -158,7 +156,7 @@ final class TestTasks {
         }
 
         @Override
-        public Object[] readArguments(TaskDefinition task, byte[] json, ApplicationVersion caller) {
+        public Object[] readArguments(TaskDefinition task, byte[] json) {
             return new Object[] {string(json)};
         }
 

@@ -80,8 +80,7 @@ record Submitter(Engine engine, TaskStoreAccess access, CurrentMode mode) {
     Submission fromCurrentThread(
             CheckedCall call, SubmitOptions options, String prepared, Predicate<String> refusesConflict) {
         String context = logIfSwallowed(call, () -> completeContext(call.task().name(), prepared, refusesConflict));
-        return new Submission(
-                call, options, StoredContext.stamp(context, engine.codec().version()));
+        return new Submission(call, options, StoredContext.stamp(context));
     }
 
     private String completeContext(String task, String prepared, Predicate<String> refusesConflict) {

@@ -28,7 +28,6 @@ import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.UnreadableTaskException;
-import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.value.ChildValue;
 import org.jspecify.annotations.Nullable;
 
@@ -277,8 +276,7 @@ public final class StoredBatchResult implements BatchResult {
         TaskDefinition task =
                 registry.find(child.task()).orElseThrow(() -> UnreadableTaskException.forUnknownTask(child.task()));
         try {
-            return Arrays.asList(
-                    codec.readStoredArguments(task, child.arguments(), StoredContext.writer(child.context())));
+            return Arrays.asList(codec.readStoredArguments(task, child.arguments()));
         } catch (CodecException e) {
             throw new UnreadableTaskException(e);
         }

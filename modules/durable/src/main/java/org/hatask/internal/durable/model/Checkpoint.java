@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.text.KeyHash;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -23,9 +22,9 @@ import tools.jackson.core.json.JsonFactory;
  * Holds everything from which a later attempt of a task continues: the saved value, the finished steps, and the children that they cover.
  * The value and the results stay serialized. Immutable.
  *
- * <p>The stored text is <code>{"steps":{"charge":[…],"mail":[]},"value":[…],"valueVersion":"2.4","stepVersions":{"charge":"2.3"},
- * "gaps":[[0,2]],"resets":[1,3]}</code>. The versions are those of the application that has written the value or the step. A step without
- * an entry has the version of the step before it. Format 1 has no versions, and stores a value without steps as the whole text.
+ * <p>The stored text is <code>{"steps":{"charge":[…],"mail":[]},"value":[…],"valueVersion":"","stepVersions":{"charge":""},
+ * "gaps":[[0,2]],"resets":[1,3]}</code>. Only nodes of formats 2 and 3 read the empty versions, without which they would drop unknown
+ * fields. They apply the entry of the first step to all later steps. Format 1 stores a value without steps as the whole text.
  *
  * <p>Each write replaces that text. So beyond {@link #MAX_WITHOUT_BLOCKS}, committed steps move to <em>blocks</em>, which have the same
  * form and never change. The steps of the text then start with <code>"":"3 9f86…"</code>: the number of blocks, and their hash. Formats 1
@@ -65,9 +64,8 @@ public final class Checkpoint {
      * @param step the name of the step; null to save the value
      * @param json the value, or the result of the step
      * @param children the children that a later attempt does not submit again because of this change
-     * @param writer the version of the application on this node
      */
-    public record Change(@Nullable String step, String json, Range children, ApplicationVersion writer) {
+    public record Change(@Nullable String step, String json, Range children) {
 
         public boolean savesValue() {
             return step == null;
@@ -77,13 +75,11 @@ public final class Checkpoint {
     /** The indexes of children, including {@code from} and excluding {@code to}. */
     public record Range(int from, int to) {}
 
-    private record StepInBlock(String result, @Nullable ApplicationVersion writer) {}
-
     /** The steps that are in no block. */
     private final Map<String, String> steps = new LinkedHashMap<>();
 
     /** Shared with the copies of this checkpoint. That is safe, because they all have the committed steps that move here. */
-    private Map<String, StepInBlock> stepsInBlocks = Collections.synchronizedMap(new LinkedHashMap<>());
+    private Map<String, String> stepsInBlocks = Collections.synchronizedMap(new LinkedHashMap<>());
 
     private List<String> blocks = List.of();
     private String hashOfBlocks = "";
@@ -94,12 +90,7 @@ public final class Checkpoint {
     /** The children that were submitted between steps. A later attempt submits them again. */
     private final List<Range> gaps = new ArrayList<>();
 
-    /** Has an entry only for a step whose writer differs from that of the step before it. */
-    private final Map<String, ApplicationVersion> stepWriters = new LinkedHashMap<>();
-
-    private @Nullable ApplicationVersion lastStepWriter;
     private @Nullable String value;
-    private @Nullable ApplicationVersion valueWriter;
 
     private int children;
     private int resets;
@@ -119,10 +110,7 @@ public final class Checkpoint {
         hashOfBlocks = other.hashOfBlocks;
         lengthOfBlocks = other.lengthOfBlocks;
         gaps.addAll(other.gaps);
-        stepWriters.putAll(other.stepWriters);
-        lastStepWriter = other.lastStepWriter;
         value = other.value;
-        valueWriter = other.valueWriter;
         children = other.children;
         resets = other.resets;
         attemptOfLastReset = other.attemptOfLastReset;
@@ -178,12 +166,6 @@ public final class Checkpoint {
                         }
                     }
                     case "value" -> value = skipArray(json, text);
-                    case "valueVersion" -> valueWriter = readVersion(json);
-                    case "stepVersions" -> {
-                        while (!json.nextValue().isStructEnd()) {
-                            addStepWriter(String.valueOf(json.currentName()), readVersion(json));
-                        }
-                    }
                     case "gaps" -> {
                         while (json.nextToken() == JsonToken.START_ARRAY) {
                             gaps.add(new Range(json.nextIntValue(0), json.nextIntValue(0)));
@@ -199,13 +181,6 @@ public final class Checkpoint {
                 }
             }
         }
-    }
-
-    private static ApplicationVersion readVersion(JsonParser json) throws IOException {
-        if (!json.hasToken(JsonToken.VALUE_STRING)) {
-            throw new IOException("Not a version");
-        }
-        return ApplicationVersion.of(json.getString());
     }
 
     /** Returns the text of the array at which the parser stands. */
@@ -247,17 +222,11 @@ public final class Checkpoint {
     }
 
     private void moveStepsTo(String block) {
-        ApplicationVersion writer = null;
-        for (Map.Entry<String, String> step : steps.entrySet()) {
-            writer = stepWriters.getOrDefault(step.getKey(), writer);
-            stepsInBlocks.put(step.getKey(), new StepInBlock(step.getValue(), writer));
-        }
+        stepsInBlocks.putAll(steps);
         hashOfBlocks = KeyHash.of(hashOfBlocks + block);
         lengthOfBlocks += stepsJson.length() + 1;
         steps.clear();
         stepsJson.setLength(0);
-        stepWriters.clear();
-        lastStepWriter = null;
     }
 
     private String referenceToBlocks() {
@@ -267,10 +236,8 @@ public final class Checkpoint {
     private void apply(Change change, TaskRecord task) {
         if (change.step() == null) {
             value = change.json();
-            valueWriter = change.writer();
         } else {
             addStep(change.step(), change.json());
-            addStepWriter(change.step(), change.writer());
             if (task.failures() > 0 && task.attempt() != attemptOfLastReset && resets < MAX_RESETS) {
                 resets++;
                 attemptOfLastReset = task.attempt();
@@ -286,13 +253,6 @@ public final class Checkpoint {
                 .append(':')
                 .append(result);
         steps.put(name, result);
-    }
-
-    private void addStepWriter(String step, ApplicationVersion writer) {
-        if (!writer.equals(lastStepWriter)) {
-            stepWriters.put(step, writer);
-            lastStepWriter = writer;
-        }
     }
 
     private void cover(Range range) {
@@ -320,37 +280,16 @@ public final class Checkpoint {
         return value;
     }
 
-    /** Returns the version that has written the value, or null if that was not stored. */
-    public @Nullable ApplicationVersion valueWriter() {
-        return valueWriter;
-    }
-
-    /** Returns the version that has written the result of a finished step, or null if that was not stored. */
-    public @Nullable ApplicationVersion writerOf(String step) {
-        StepInBlock moved = stepsInBlocks.get(step);
-        if (moved != null) {
-            return moved.writer();
-        }
-        ApplicationVersion writer = null;
-        for (String name : steps.keySet()) {
-            writer = stepWriters.getOrDefault(name, writer);
-            if (name.equals(step)) {
-                break;
-            }
-        }
-        return writer;
-    }
-
     /** Returns the serialized result of a step, or null if the step has not finished. */
     public @Nullable String resultOf(String step) {
-        StepInBlock moved = stepsInBlocks.get(step);
-        return moved == null ? steps.get(step) : moved.result();
+        return stepsInBlocks.getOrDefault(step, steps.get(step));
     }
 
     /** Returns a copy of the serialized results by the name of the step, in the order in which the steps were stored. */
     public Map<String, String> steps() {
         Map<String, String> all = new LinkedHashMap<>();
-        stepsInBlocks.forEach((name, step) -> all.put(name, step.result()));
+        // Unlike an iterator, forEach holds the lock of the map.
+        stepsInBlocks.forEach(all::put);
         all.putAll(steps);
         return all;
     }
@@ -381,19 +320,17 @@ public final class Checkpoint {
     }
 
     private String stepVersionsJson() {
-        String versions = stepWriters.entrySet().stream()
-                .map(entry -> TaskJson.toJson(entry.getKey()) + ":\""
-                        + entry.getValue().number() + "\"")
-                .collect(Collectors.joining(","));
-        return stepWriters.isEmpty() ? "" : ",\"stepVersions\":{" + versions + "}";
+        return steps.isEmpty()
+                ? ""
+                : ",\"stepVersions\":{" + TaskJson.toJson(steps.keySet().iterator().next()) + ":\"\"}";
     }
 
     private String text(String beforeSteps) {
         String ranges = gaps.stream()
                 .map(gap -> "[" + gap.from() + "," + gap.to() + "]")
                 .collect(Collectors.joining(","));
-        return START + beforeSteps + stepsJson + "}" + (value == null ? "" : ",\"value\":" + value)
-                + (valueWriter == null ? "" : ",\"valueVersion\":\"" + valueWriter.number() + "\"")
+        return START + beforeSteps + stepsJson + "}"
+                + (value == null ? "" : ",\"value\":" + value + ",\"valueVersion\":\"\"")
                 + stepVersionsJson()
                 + (gaps.isEmpty() ? "" : ",\"gaps\":[" + ranges + "]")
                 + (resets == 0 ? "" : ",\"resets\":[" + resets + "," + attemptOfLastReset + "]") + "}";

@@ -87,8 +87,7 @@ public final class Schedules {
 
     /** Returns the {@link RunTemplate#context} for a put by the current thread. */
     public String captureContext(TaskDefinition task) {
-        return StoredContext.stamp(
-                node.callerContext().captureValues(task.name()), node.codec().version());
+        return StoredContext.stamp(node.callerContext().captureValues(task.name()));
     }
 
     /**

@@ -10,7 +10,6 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.intercept.SubmissionCheck;
 import org.hatask.internal.text.Surrogates;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +62,7 @@ public record CallChecker(Supplier<TaskRegistry> registry, TaskCodec codec, Subm
     public CheckedCall checkStoredCall(TaskRecord stored) {
         TaskDefinition task = registry.get().find(stored.task()).orElseThrow();
         try {
-            codec.readStoredArguments(task, stored.arguments(), StoredContext.writer(stored.context()));
+            codec.readStoredArguments(task, stored.arguments());
         } catch (CodecException e) {
             throw new IllegalStateException("The task is unreadable on this node. " + e.getMessage(), e);
         }
@@ -122,7 +121,7 @@ public record CallChecker(Supplier<TaskRegistry> registry, TaskCodec codec, Subm
     private String serializeArguments(TaskDefinition task, @Nullable Object[] arguments) {
         String json = new String(codec.writeArguments(task, arguments), StandardCharsets.UTF_8);
         try {
-            codec.readStoredArguments(task, json, codec.version());
+            codec.readStoredArguments(task, json);
         } catch (CodecException e) {
             throw new TaskArgumentException(String.valueOf(e.getMessage()), task.name(), e);
         }

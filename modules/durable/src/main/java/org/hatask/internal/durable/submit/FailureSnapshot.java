@@ -7,7 +7,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import org.hatask.FailedTask;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.definition.TaskDefinition;
@@ -46,23 +45,20 @@ public record FailureSnapshot(
     /**
      * Creates the argument of a handler.
      *
-     * @param writer the version that has serialized the arguments of the failed task, if it is known
      * @throws CodecException if the JSON is invalid, or this node cannot read the arguments
      */
-    public static FailedTask read(
-            String json, @Nullable ApplicationVersion writer, TaskRegistry registry, TaskCodec codec) {
+    public static FailedTask read(String json, TaskRegistry registry, TaskCodec codec) {
         return TaskJson.read(json, FailureSnapshot.class)
                 .orElseThrow(() -> new CodecException("The stored description of the failed task cannot be read", null))
-                .toFailedTask(writer, registry, codec);
+                .toFailedTask(registry, codec);
     }
 
-    private FailedTask toFailedTask(@Nullable ApplicationVersion writer, TaskRegistry registry, TaskCodec codec) {
-
+    private FailedTask toFailedTask(TaskRegistry registry, TaskCodec codec) {
         return new FailedTaskValue(
                 id,
                 task,
                 idempotencyKey,
-                readArguments(writer, registry, codec),
+                readArguments(registry, codec),
                 failure.hasThrown()
                         ? FailedTask.Reason.THREW
                         : FailedTask.Reason.valueOf(failure.kind().name()),
@@ -75,14 +71,13 @@ public record FailureSnapshot(
                 failedAt);
     }
 
-    private @Nullable List<@Nullable Object> readArguments(
-            @Nullable ApplicationVersion writer, TaskRegistry registry, TaskCodec codec) {
+    private @Nullable List<@Nullable Object> readArguments(TaskRegistry registry, TaskCodec codec) {
         if (arguments == null) {
             return null;
         }
         TaskDefinition failed = registry.find(task).orElseThrow(() -> UnreadableTaskException.forUnknownTask(task));
         return Collections.unmodifiableList(
-                Arrays.<@Nullable Object>asList(codec.readStoredArguments(failed, arguments, writer)));
+                Arrays.<@Nullable Object>asList(codec.readStoredArguments(failed, arguments)));
     }
 
     /** Returns null for an unreadable exception, because the message still describes the failure. */

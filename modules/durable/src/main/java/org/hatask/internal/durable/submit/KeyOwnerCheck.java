@@ -96,7 +96,7 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
                     + " the tenant, into the key. If it only identifies a request, pass it in the MDC with Micrometer's"
                     + " Slf4jThreadLocalAccessor instead, or leave it out of equals().");
         }
-        if (!returnsValue(task) && areEqual(task, duplicate.arguments(), owner.arguments(), ownerContext)) {
+        if (!returnsValue(task) && areEqual(task, duplicate.arguments(), owner.arguments())) {
             return Optional.empty();
         }
         return Optional.of("Task '" + task
@@ -129,15 +129,13 @@ public record KeyOwnerCheck(TaskCodec codec, CallerContext contexts, Map<String,
     }
 
     /** Equal arguments can have different texts: an older version may have written the owner's, and collections differ in class and order. */
-    private boolean areEqual(TaskDefinition task, String arguments, String ownerArguments, String ownerContext) {
+    private boolean areEqual(TaskDefinition task, String arguments, String ownerArguments) {
         if (arguments.equals(ownerArguments)) {
             return true;
         }
         try {
             return codec.areSameArguments(
-                    task,
-                    codec.readStoredArguments(task, arguments, codec.version()),
-                    codec.readStoredArguments(task, ownerArguments, StoredContext.writer(ownerContext)));
+                    task, codec.readStoredArguments(task, arguments), codec.readStoredArguments(task, ownerArguments));
         } catch (CodecException e) {
             return false;
         }

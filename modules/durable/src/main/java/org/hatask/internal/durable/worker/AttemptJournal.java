@@ -185,8 +185,7 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
         }
         claimed.markRecordsState();
         try {
-            return Optional.of(codec.readCheckpoint(
-                    claimed.task(), json.getBytes(StandardCharsets.UTF_8), type, latest.valueWriter()));
+            return Optional.of(codec.readCheckpoint(claimed.task(), json.getBytes(StandardCharsets.UTF_8), type));
         } catch (CodecException e) {
             throw new UnreadableTaskException(e);
         }
@@ -205,7 +204,7 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
         } catch (CodecException e) {
             throw new TaskStoreException(String.valueOf(e.getMessage()), e);
         }
-        requireRoomFor(new Change(null, json, new Checkpoint.Range(0, 0), codec.version()));
+        requireRoomFor(new Change(null, json, new Checkpoint.Range(0, 0)));
         // A task that runs in a loop may have no other way to notice the interrupt.
         if (Thread.currentThread().isInterrupted() && savedAfterInterrupt.getAndSet(true)) {
             throw new TaskStoreException(
@@ -213,7 +212,7 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
                     new InterruptedException());
         }
         claimed.markRecordsState();
-        transactions.save(new Change(null, json, new Checkpoint.Range(0, flushChildren()), codec.version()));
+        transactions.save(new Change(null, json, new Checkpoint.Range(0, flushChildren())));
     }
 
     /** Stores the children so far, and returns the index of the next child. */

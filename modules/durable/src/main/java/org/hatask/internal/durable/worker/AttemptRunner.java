@@ -14,7 +14,6 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.hatask.Role;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskCodec;
@@ -309,11 +308,9 @@ public final class AttemptRunner {
             }
         }
         String json = record.arguments();
-        // A failure handler has the arguments and the context of the failed task.
-        ApplicationVersion writer = StoredContext.writer(record.context());
         return record.failureOf() != null
-                ? new Object[] {FailureSnapshot.read(json, writer, registry, codec)}
-                : codec.readStoredArguments(task, json, writer);
+                ? new Object[] {FailureSnapshot.read(json, registry, codec)}
+                : codec.readStoredArguments(task, json);
     }
 
     private void noteFailure(ClaimedTask claimed, Outcome.Failed failed, @Nullable Outcome judged) {

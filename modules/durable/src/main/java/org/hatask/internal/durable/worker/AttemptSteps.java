@@ -122,8 +122,8 @@ final class AttemptSteps {
             throws Exception {
         int firstChild = journal.flushChildren();
         // The step starts only if there is room to record that it has run.
-        journal.requireRoomFor(new Checkpoint.Change(
-                name, Checkpoint.LOST_RESULT, new Checkpoint.Range(firstChild, firstChild), codec.version()));
+        journal.requireRoomFor(
+                new Checkpoint.Change(name, Checkpoint.LOST_RESULT, new Checkpoint.Range(firstChild, firstChild)));
         requireClaim(name);
         open(betweenSteps);
         try {
@@ -153,10 +153,10 @@ final class AttemptSteps {
             String json = type == Void.class
                     ? NO_RESULT
                     : new String(codec.writeStep(claimed.task(), type, result), StandardCharsets.UTF_8);
-            finished = new Checkpoint.Change(name, json, children, codec.version());
+            finished = new Checkpoint.Change(name, json, children);
             journal.requireRoomFor(finished);
         } catch (CodecException | TaskStoreException e) {
-            transactions.save(new Checkpoint.Change(name, Checkpoint.LOST_RESULT, children, codec.version()));
+            transactions.save(new Checkpoint.Change(name, Checkpoint.LOST_RESULT, children));
             throw lostResult(name, e);
         }
         transactions.save(finished);
@@ -183,12 +183,7 @@ final class AttemptSteps {
             throw lostResult(name, null);
         }
         try {
-            return codec.readSaved(
-                    claimed.task(),
-                    name,
-                    json.getBytes(StandardCharsets.UTF_8),
-                    type,
-                    transactions.latestCheckpoint().writerOf(name));
+            return codec.readSaved(claimed.task(), name, json.getBytes(StandardCharsets.UTF_8), type);
         } catch (CodecException e) {
             String problem = json.equals(NO_RESULT)
                     ? " has finished without a result, so it cannot return a " + type.getName()

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Set;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +25,7 @@ class CheckpointTest {
         task = task.claimedBy(new Lease("w.1", "n1"), NOW, 0, NodeLoss.RERUN);
         for (int i = 0; i < newSteps; i++) {
             Checkpoint.Change step = new Checkpoint.Change(
-                    task.attempt() + "/" + i, "[]", new Checkpoint.Range(0, 0), ApplicationVersion.NONE);
+                    task.attempt() + "/" + i, "[]", new Checkpoint.Range(0, 0));
             String text = checkpoint.with(List.of(step), task).text();
             checkpoint = new Checkpoint(new JournalStore.Entry(task, JournalStore.Kind.CHECKPOINT, text, 0));
         }
@@ -63,9 +62,9 @@ class CheckpointTest {
         assertThat(task.avoidance()).isEqualTo(new Avoidance(Set.of("n1"), NOW.plusSeconds(2)));
     }
 
-    private void save(@Nullable String step, String version) {
+    private void save(@Nullable String step) {
         Checkpoint.Change change =
-                new Checkpoint.Change(step, "[1]", new Checkpoint.Range(0, 0), ApplicationVersion.of(version));
+                new Checkpoint.Change(step, "[1]", new Checkpoint.Range(0, 0));
         load(checkpoint.with(List.of(change), task).text());
     }
 
@@ -74,29 +73,26 @@ class CheckpointTest {
     }
 
     @Test
-    void eachStepAndTheValueKeepTheVersionThatHasWrittenThem() {
-        load("{\"steps\":{\"old\":[]},\"value\":[0]}");
-        save("a", "1.0");
-        save("b", "1.0");
-        assertThat(checkpoint.valueWriter()).isNull();
-        save(null, "2.0");
-        save("c", "");
-        save("d", "1.0");
+    void theValueAndTheFirstStepGetAnEmptyVersionForOlderNodes() {
+        load("""
+                {"steps":{"old":[]},"value":[0],"valueVersion":"2.4","stepVersions":{"old":"2.3"}}""");
+        save("new");
 
-        assertThat(checkpoint.valueWriter()).hasToString("version 2.0");
-        assertThat(checkpoint.steps().keySet())
-                .map(step -> checkpoint.writerOf(step) == null
-                        ? null
-                        : checkpoint.writerOf(step).number())
-                .containsExactly(null, "1.0", "1.0", "", "1.0");
+        assertThat(checkpoint.text()).isEqualTo("""
+                {"steps":{"old":[],"new":[1]},"value":[0],"valueVersion":"","stepVersions":{"old":""}}""");
+
+        load("[0]");
+        save(null);
+
+        assertThat(checkpoint.text()).isEqualTo("""
+                {"steps":{},"value":[1],"valueVersion":""}""");
     }
 
     private static List<Checkpoint.Change> step(int number, int length) {
         return List.of(new Checkpoint.Change(
                 "s" + number,
                 "[\"" + "x".repeat(length) + "\"]",
-                new Checkpoint.Range(0, 0),
-                ApplicationVersion.of("1." + number / 50)));
+                new Checkpoint.Range(0, 0)));
     }
 
     private Checkpoint loadWith(List<String> blocks) {
@@ -105,7 +101,7 @@ class CheckpointTest {
     }
 
     @Test
-    void aThousandStepsWriteEachResultAFewTimesAndKeepTheirOrderAndVersions() {
+    void aThousandStepsWriteEachResultAFewTimesAndKeepTheirOrder() {
         Checkpoint whole = new Checkpoint();
         long written = 0;
         for (int i = 0; i < 1000; i++) {
@@ -120,9 +116,9 @@ class CheckpointTest {
         assertThat(loaded.steps()).containsExactlyEntriesOf(whole.steps());
         assertThat(loaded.text()).isEqualTo(checkpoint.text());
         assertThat(loaded.length()).isEqualTo(checkpoint.length()).isBetween(whole.length() - 500, whole.length());
+        assertThat(checkpoint.blocks()).allMatch(block -> block.matches("\\{\"steps\":\\{(\"s\\d+\").*\\{\\1:\"\"}}"));
         for (int i = 0; i < 1000; i++) {
             assertThat(loaded.resultOf("s" + i)).isEqualTo(whole.resultOf("s" + i));
-            assertThat(loaded.writerOf("s" + i)).hasToString("version 1." + i / 50);
         }
     }
 

@@ -6,7 +6,6 @@ import static org.mockito.Mockito.RETURNS_MOCKS;
 import static org.mockito.Mockito.mock;
 
 import java.util.List;
-import org.hatask.internal.attempt.ApplicationVersion;
 import org.hatask.internal.durable.model.Checkpoint;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +24,7 @@ class AttemptTransactionsTest {
 
     private long unchangedMillis(String value) {
         Checkpoint.Change change =
-                new Checkpoint.Change(null, value, new Checkpoint.Range(0, 0), ApplicationVersion.NONE);
+                new Checkpoint.Change(null, value, new Checkpoint.Range(0, 0));
         return attempt.toEntry(new Checkpoint().with(List.of(change), claim.record()))
                 .unchangedMillis();
     }

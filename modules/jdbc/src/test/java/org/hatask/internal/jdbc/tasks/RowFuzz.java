@@ -198,9 +198,9 @@ class RowFuzz {
         decode(
                 task.arguments(),
                 json -> Tasks.CODEC
-                        .readStoredArguments(TASK, new String(json, UTF_8), StoredContext.writer(task.context()))[0]);
+                        .readStoredArguments(TASK, new String(json, UTF_8))[0]);
         decode(task.result(), json -> Tasks.CODEC.readStoredResult(TASK, new String(json, UTF_8)));
-        decode(task.result(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class, Tasks.CODEC.version()));
+        decode(task.result(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class));
         decode(
                 task.failure() == null ? null : task.failure().error(),
                 json -> Tasks.CODEC.readError(TASK, json, "n1").error());

@@ -113,7 +113,7 @@ class FailureHandlersTest {
 
     private List<FailedTask> refunds() {
         return waiting("refund").stream()
-                .map(handler -> FailureSnapshot.read(handler.arguments(), null, withHandler.registry(), Tasks.CODEC))
+                .map(handler -> FailureSnapshot.read(handler.arguments(), withHandler.registry(), Tasks.CODEC))
                 .toList();
     }
 
@@ -272,6 +272,6 @@ class FailureHandlersTest {
         }
         assertThat(waiting(null)).isEmpty();
         assertThatExceptionOfType(CodecException.class)
-                .isThrownBy(() -> FailureSnapshot.read("{}", null, withHandler.registry(), Tasks.CODEC));
+                .isThrownBy(() -> FailureSnapshot.read("{}", withHandler.registry(), Tasks.CODEC));
     }
 }
