@@ -29,8 +29,8 @@ import tools.jackson.core.JsonToken;
  * Serializes a generated message of protobuf, or its builder, in protobuf's own bytes. The Java fields are unfit,
  * because a bit records whether an optional field is set, and a new field moves these bits.
  *
- * <p>Format 1 has written the Java fields, and reading accepts them too. A node of format 1 rejects the bytes, because
- * it finds an unknown member while fields are missing. protobuf is called by reflection, so that any version works.
+ * <p>Format 1 has written the Java fields, and reading accepts them too. protobuf is called by reflection, so that any
+ * version works.
  */
 final class ProtobufShape extends Shape {
 
@@ -58,7 +58,6 @@ final class ProtobufShape extends Shape {
     private final @Nullable Method allFields;
     private final @Nullable Method constantIndex;
     private final boolean isBuilder;
-    private final boolean writesFields;
     private final ValuePosition bytesPosition;
     private final List<StateField> fields;
     private final SerializationConstructor constructor;
@@ -87,7 +86,6 @@ final class ProtobufShape extends Shape {
             throw new ValueCodecException(
                     "is a " + name() + ", which protobuf's compiler has not generated; pass its toByteArray()", e);
         }
-        this.writesFields = shapes.writesFormat1();
         this.bytesPosition = shapes.position(byte[].class);
         this.fields = StateField.of(type, shapes);
         this.constructor = new SerializationConstructor(type(), Object.class, List.of());
@@ -109,10 +107,6 @@ final class ProtobufShape extends Shape {
 
     @Override
     public void write(StateWriter out, Object value) throws IOException {
-        if (writesFields) {
-            StateField.writeAll(out, fields, value);
-            return;
-        }
         Object message = isBuilder ? call(ClassUtils.getMethod(type(), "buildPartial"), value) : value;
         byte[] bytes = (byte[]) call(toBytes, message);
         int unknown = countUnknown(message, bytes);

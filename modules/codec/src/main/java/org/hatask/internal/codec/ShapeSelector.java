@@ -41,10 +41,8 @@ final class ShapeSelector implements Shapes {
     private final Map<DeclaredType, ValuePosition> positions = new ConcurrentHashMap<>();
     private final @Nullable HibernateShapes hibernate;
 
-    private final boolean writesFormat1;
 
-    ShapeSelector(ApplicationBeans beans, boolean writesFormat1) {
-        this.writesFormat1 = writesFormat1;
+    ShapeSelector(ApplicationBeans beans) {
         this.hibernate = HAS_HIBERNATE ? new HibernateShapes(this, beans::ofType) : null;
     }
 
@@ -158,11 +156,6 @@ final class ShapeSelector implements Shapes {
     @Override
     public Shape textOnlyShape(Class<?> error) {
         return new TextOnlyExceptionShape(error.getName() + TextOnlyExceptionShape.TEXT_ONLY, this);
-    }
-
-    @Override
-    public boolean writesFormat1() {
-        return writesFormat1;
     }
 
     private static DeclaredType component(DeclaredType declared, Class<?> array) {

@@ -89,7 +89,7 @@ public final class StateFormat {
      * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
      */
     public StateFormat(int maxLength, Collection<String> packages, ApplicationBeans beans) {
-        this(maxLength, 0, packages, new ShapeSelector(beans, false), beans::contains);
+        this(maxLength, 0, packages, new ShapeSelector(beans), beans::contains);
     }
 
     private StateFormat(
@@ -110,14 +110,6 @@ public final class StateFormat {
     /** Creates a format for use without an application context. */
     public StateFormat(int maxLength, Collection<String> packages) {
         this(maxLength, packages, value -> false);
-    }
-
-    /**
-     * Creates a format that writes protobuf's messages and SQL dates as format 1 does. It is for the values of a
-     * caller's context, because a node of format 1 runs the task without a value that it cannot read.
-     */
-    public static StateFormat writingFormat1(int maxLength, Collection<String> packages) {
-        return new StateFormat(maxLength, 0, packages, new ShapeSelector(value -> false, true), value -> false);
     }
 
     /**

@@ -110,17 +110,6 @@ class ProtobufTest {
     }
 
     @Test
-    void theValuesOfAContextKeepTheJavaFields() throws Exception {
-        StateFormat.Values values = StateFormat.writingFormat1(1024, List.of())
-                .values(Map.of("value", ReservedRange.class), ProtobufTest.class);
-
-        byte[] json = values.write(RANGE);
-
-        assertThat(json).asString(UTF_8).contains("\"end_\":10");
-        assertThat(values.read(json, null)[0]).isEqualTo(RANGE);
-    }
-
-    @Test
     void aMessageThatItsBytesDoNotRestoreIsRefused() {
         // protobuf fails for good if JavaFeaturesProto is the first of its classes that builds a descriptor.
         assertThat(FeatureSet.getDescriptor().isExtendable()).isTrue();

@@ -21,7 +21,4 @@ public interface Shapes {
 
     /** Returns the shape that writes only the class name, message and cause of an exception. */
     Shape textOnlyShape(Class<?> error);
-
-    /** Returns whether the shapes write only what a node of format 1 can read. They read all forms in any case. */
-    boolean writesFormat1();
 }

@@ -11,7 +11,7 @@ import org.springframework.util.Assert;
 /**
  * Serializes a {@code java.sql.Date} or {@code Time}, which stands for a day or a time of day in the JVM's time zone. The
  * parts are the milliseconds and the writer's offset, so a node with the same offset gets an equal object. Format 1 has
- * no offset, and rejects a second part.
+ * no offset, and neither have the context values of formats 2 and 3.
  */
 final class SqlDates {
 
@@ -31,7 +31,7 @@ final class SqlDates {
                 (shapes, declared) -> new CompositeShape<Date>(
                         type.getName(),
                         type,
-                        date -> shapes.writesFormat1() ? new Object[] {date.getTime()} : toParts(date.getTime()),
+                        date -> toParts(date.getTime()),
                         parts -> factory.apply(toMillis(parts)),
                         shapes.position(long.class),
                         shapes.position(String.class)));
