@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every change commits and rolls back with a transaction that a {@linkplain TaskSubmission#submit submission} would join. Until then,
  * the schedule is locked and submits no run, and {@link #find(String, String) find} and {@link #list} do not return the change. A conflict between transactions
- * throws Spring's {@code ConcurrencyFailureException}. In any other transaction, the change is written right after the commit.
+ * throws Spring's {@code ConcurrencyFailureException}. In a read-only transaction, the change is written right after the commit.
+ *
+ * <p>In any other transaction, such as one on a second database, a change throws {@link HaTaskRejectedException}, because a crash after the
+ * commit would lose it. Submit a durable task there, and let that task make the change outside a transaction.
  */
 public interface HaSchedules {
 
@@ -40,9 +43,9 @@ public interface HaSchedules {
      * <p>If a new start or end excludes a missed time, that time and the later missed times are dropped. A run that is already stored as
      * a task still runs. Missed times are kept across at most 100 changes of the timing.
      *
-     * <p>The schedule stores the thread's values that are registered with Micrometer's context propagation, such as a tenant, and each run
-     * gets them. The MDC, the trace and the user are not stored. A stored value that this thread does not have is kept. Changed values alone
-     * cause no run.
+     * <p>The schedule stores the thread's registered values, such as a tenant, and each run gets them. The MDC, the trace and the user are
+     * not stored. A stored value that this thread does not have is kept, and a new value alone causes no run. To change a stored value,
+     * {@linkplain #remove remove} the schedule first.
      *
      * @param task the name of a task with {@link Delivery#DURABLE}
      * @param id 1 to 150 characters, unique among the schedules of the task
@@ -52,7 +55,8 @@ public interface HaSchedules {
      * @throws IllegalArgumentException if this node has no such durable task, the arguments do not match its parameters, the id or
      *     the cron expression is invalid, the interval or period exceeds 1000 years, the task's limit is ordered, or its method security
      *     needs a user, which a scheduled run does not have
-     * @throws HaTaskRejectedException if a registered value cannot be copied, or the values are too long
+     * @throws HaTaskRejectedException if a registered value differs from the stored one or cannot be copied, the values are too long, or
+     *     the task store cannot join the writable transaction
      */
     HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments);
 
@@ -106,8 +110,8 @@ public interface HaSchedules {
      * Starts an extra run of a schedule, also of a {@linkplain #pause(String, String) paused} one, and does not wait for it. The scheduled times do not
      * change.
      *
-     * <p>In a transaction that is read-only or on another data source, the schedule must already be stored, because a {@link #put} in
-     * that transaction is written only after the commit.
+     * <p>In a read-only transaction, the schedule must already be stored, because a {@link #put} in that transaction is
+     * written only after the commit.
      *
      * @param task the name of the task
      * @param id the id of the schedule; empty for the schedule of {@code @Scheduled}

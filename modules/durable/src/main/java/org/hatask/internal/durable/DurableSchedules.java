@@ -7,12 +7,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.hatask.HaSchedule;
 import org.hatask.HaSchedules;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.Timing;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.schedule.Schedules;
 import org.hatask.internal.durable.submit.CallChecker;
 import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.durable.transaction.Transaction;
+import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.text.Surrogates;
 import org.jspecify.annotations.Nullable;
 
@@ -52,18 +54,28 @@ public record DurableSchedules(CallChecker calls, TaskStoreAccess access, Curren
         // The schedule may be stored only after a commit, when the thread can have other values.
         String context = schedules().captureContext(call.task());
         return write(
+                task,
                 "schedule '" + id + "' of task " + task,
                 schedules -> schedules.preview(call, context, id, timing),
                 schedules -> schedules.put(call, context, id, timing));
     }
 
-    /** Writes at once. In a transaction that the store cannot join, returns the expected result, and writes after the commit. */
+    /** Writes at once. In a read-only transaction, returns the expected result, and writes after the commit. */
     @SuppressWarnings("ReturnValueIgnored") // A deferred write has no caller to receive its result.
-    private <T> T write(String description, Function<Schedules, T> expectedResult, Function<Schedules, T> write) {
+    private <T> T write(
+            String task, String description, Function<Schedules, T> expectedResult, Function<Schedules, T> write) {
         try {
             Schedules schedules = schedules();
             if (!Transaction.isOpen() || access.store().joinsTransaction()) {
                 return write.apply(schedules);
+            }
+            if (Transaction.isWriting() && !TransactionScope.isAfterUnobservedCommit()) {
+                throw new HaTaskRejectedException(
+                        "Refused to store " + description + ", because the task store cannot join the open transaction,"
+                                + " and a crash after the commit would lose the change. Submit a durable task in this"
+                                + " transaction, and let that task make the change outside a transaction.",
+                        task,
+                        null);
             }
             T result = expectedResult.apply(schedules);
             Transaction.writeAfterCommit(description, () -> write.apply(schedules), reason -> {});
@@ -99,6 +111,7 @@ public record DurableSchedules(CallChecker calls, TaskStoreAccess access, Curren
     private boolean setPaused(String task, String id, boolean paused) {
         awaitIfDeclared(task, id);
         return write(
+                task,
                 (paused ? "the pause" : "the resumption") + " of schedule '" + id + "' of task " + task,
                 schedules -> schedules.find(task, id).isPresent(),
                 schedules -> schedules.pause(task, id, paused).isPresent());
@@ -121,6 +134,7 @@ public record DurableSchedules(CallChecker calls, TaskStoreAccess access, Curren
                 + (id.isEmpty() ? "of @Scheduled, or cron = \"-\" has switched it off" : "with the id '" + id + "'")
                 + ". Give only the name of a @Scheduled task, or also the id of a schedule that put(…) has stored.");
         return write(
+                task,
                 "an extra run of schedule '" + id + "' of task " + task,
                 schedules -> schedules.find(task, id).orElseThrow(missing),
                 schedules -> schedules.run(task, id, scheduledTime).orElseThrow(missing));
@@ -135,6 +149,7 @@ public record DurableSchedules(CallChecker calls, TaskStoreAccess access, Curren
                     + " use pause(…) to stop it.");
         }
         return write(
+                task,
                 "the removal of schedule '" + id + "' of task " + task,
                 schedules -> schedules.find(task, id).isPresent(),
                 schedules -> schedules.remove(task, id));

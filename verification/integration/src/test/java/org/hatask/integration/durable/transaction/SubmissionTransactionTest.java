@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatRuntimeException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.DynamicContainer.dynamicContainer;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
@@ -35,11 +36,13 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.Delivery;
 import org.hatask.HaException;
 import org.hatask.HaSchedule;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.HaTasks;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
@@ -395,9 +398,34 @@ class SubmissionTransactionTest {
                     });
                     assertThat(ids).containsOnly(s.newTasks().get(0).id());
                 }),
-                stored("schedule, commit", s -> s.commit(() -> s.schedule(1))),
-                notStored("schedule, rollback", s -> s.rollBack(() -> s.schedule(1))),
-                notStored("schedule, broken connection", s -> s.breakConnection(() -> s.schedule(1))),
+                stored("schedule, not joined", s -> {
+                    s.schedule(1);
+                    s.commit(() -> Stream.<ThrowingCallable>of(
+                                    () -> s.schedule(2),
+                                    s::removeSchedule,
+                                    () -> s.schedules.pause(TASK, s.name),
+                                    () -> s.schedules.resume(TASK, s.name),
+                                    () -> s.schedules.runNow(TASK, s.name, null))
+                            .forEach(change -> assertThatThrownBy(change)
+                                    .isInstanceOf(HaTaskRejectedException.class)
+                                    .hasMessageContaining("Submit a durable task")));
+                    s.assertSchedule(1);
+                }).only(s -> !s.canJoin()),
+                stored("schedule, read-only", s -> s.readOnly(_ -> s.schedule(1))),
+                notStored("schedule, read-only, rollback", s -> s.readOnly(status -> {
+                    s.schedule(1);
+                    status.setRollbackOnly();
+                })),
+                stored("schedule, afterCommit", s -> s.commit(() -> TransactionSynchronizationManager.registerSynchronization(
+                        new TransactionSynchronization() {
+                            @Override
+                            public void afterCommit() {
+                                s.schedule(1);
+                            }
+                        }))),
+                stored("schedule, commit", s -> s.commit(() -> s.schedule(1))).only(Scene::canJoin),
+                notStored("schedule, rollback", s -> s.rollBack(() -> s.schedule(1))).only(Scene::canJoin),
+                notStored("schedule, broken connection", s -> s.breakConnection(() -> s.schedule(1))).only(Scene::canJoin),
                 stored("schedule, AFTER_COMMIT", s -> s.commit(() -> s.on(AFTER_COMMIT, () -> s.schedule(1)))),
                 stored("schedule put twice", s -> {
                     s.commit(() -> {
@@ -405,36 +433,34 @@ class SubmissionTransactionTest {
                         s.schedule(2);
                     });
                     s.assertSchedule(2);
-                }),
+                }).only(Scene::canJoin),
                 stored("schedule changed, rollback", s -> {
                     s.schedule(1);
                     s.rollBack(() -> s.schedule(2));
                     s.assertSchedule(1);
-                }),
+                }).only(Scene::canJoin),
                 stored("schedule run now, rollback", s -> {
                     s.schedule(1);
                     s.rollBack(() -> s.schedules.runNow(TASK, s.name, null));
-                }),
+                }).only(Scene::canJoin),
                 stored("schedule paused inside the transaction", s -> {
                     s.schedule(1);
                     s.commit(() -> {
                         s.schedules.pause(TASK, s.name);
-                        if (s.canJoin()) {
-                            assertThat(s.jdbc.queryForList("SELECT id FROM ha_schedule WHERE paused", String.class))
-                                    .contains(s.name);
-                        }
+                        assertThat(s.jdbc.queryForList("SELECT id FROM ha_schedule WHERE paused", String.class))
+                                .contains(s.name);
                     });
-                }),
+                }).only(Scene::canJoin),
                 stored("schedule removed, rollback", s -> {
                     s.schedule(1);
                     s.rollBack(s::removeSchedule);
                     s.assertSchedule(1);
-                }),
+                }).only(Scene::canJoin),
                 notStored("schedule removed, commit", s -> {
                     s.schedule(1);
                     s.commit(s::removeSchedule);
                     s.assertSchedule();
-                }));
+                }).only(Scene::canJoin));
         // spotless:on
     }
 
