@@ -397,11 +397,12 @@ public final class TaskStoreConnections implements AutoCloseable {
 
     /**
      * Translates an error in a transaction of the application. A conflict between such transactions can appear at any statement, and the
-     * retry rules of the application expect Spring's type.
+     * retry rules of the application expect Spring's type. The cause shows that the statement was the store's, so a task starts again as
+     * after an outage.
      */
     public RuntimeException translateForApplication(SQLException e) {
         return SqlStates.isRolledBack(e)
-                ? new CannotAcquireLockException(String.valueOf(e.getMessage()), e)
+                ? new CannotAcquireLockException(String.valueOf(e.getMessage()), translate(e))
                 : translate(e);
     }
 
