@@ -71,12 +71,16 @@ final class TransactionObserver implements TransactionExecutionListener {
 
     @Override
     public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+        if (failure != null) {
+            TransactionScope.afterFailedCommit(transaction, failure);
+        }
         AttemptTransactions.afterCompletion(failure);
     }
 
+    /** Spring also tries a rollback after some failed commits. */
     @Override
     public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
-        AttemptTransactions.afterCompletion(failure);
+        afterCommit(transaction, failure);
     }
 
     private static List<Object> boundResources() {

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.transaction;
 
+import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -9,13 +10,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.transaction.Transaction.Completion;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.reactive.TransactionContext;
@@ -61,6 +66,12 @@ public final class TransactionScope implements TransactionSynchronization {
     /** See {@link Transaction#ignoreOutermostWhile}. Set only in tests. */
     static final ThreadLocal<BooleanSupplier> IGNORES_OUTERMOST = new ThreadLocal<>();
 
+    /** The scopes whose commit has failed, until {@link #afterFailedCommit} gets the exception. Spring passes none to a synchronization. */
+    private static final Map<TransactionExecution, TransactionScope> FAILED_COMMITS = new ConcurrentHashMap<>();
+
+    /** The SQL states with which a database refuses a commit: a deferred constraint, a serialization failure or a deadlock. */
+    private static final Pattern ROLLBACK_STATES = Pattern.compile("23...|40001|40002|40P01");
+
     /** The keys of the resources that this transaction has bound; null if its start was not observed. */
     private final @Nullable List<Object> resourceKeys;
 
@@ -86,6 +97,9 @@ public final class TransactionScope implements TransactionSynchronization {
 
     /** Whether the commit has begun, so that a further deferred write must be prepared at once. */
     private boolean preparesAtOnce;
+
+    /** The transaction, while Spring is about to report the result of its commit to {@link TransactionObserver}. */
+    private @Nullable TransactionExecution committing;
 
     private boolean committed;
 
@@ -252,6 +266,24 @@ public final class TransactionScope implements TransactionSynchronization {
         if (scope != null) {
             scope.beforeCommit(false);
             List.copyOf(scope.lastWrites).forEach(action -> action.accept(status));
+            scope.committing = status;
+        }
+    }
+
+    /** Completes a transaction whose outcome Spring has called unknown. A heuristic outcome of JTA stays unknown, whatever its cause. */
+    static void afterFailedCommit(TransactionExecution transaction, Throwable failure) {
+        TransactionScope scope = FAILED_COMMITS.remove(transaction);
+        if (scope != null) {
+            boolean rolledBack = failure instanceof TransactionSystemException
+                    && Outcome.Failed.of(failure)
+                            .causes()
+                            .anyMatch(cause -> cause instanceof SQLException sql
+                                    && ROLLBACK_STATES
+                                            .matcher(String.valueOf(sql.getSQLState()))
+                                            .matches());
+            // This method is one of the AFTER_COMPLETION_METHODS, so no action writes on the bound connection.
+            TransactionSynchronizationUtils.invokeAfterCompletion(
+                    List.of(scope), rolledBack ? STATUS_ROLLED_BACK : STATUS_UNKNOWN);
         }
     }
 
@@ -369,6 +401,11 @@ public final class TransactionScope implements TransactionSynchronization {
      */
     @Override
     public void afterCompletion(int status) {
+        if (status == STATUS_UNKNOWN && committing != null) {
+            FAILED_COMMITS.put(committing, this);
+            committing = null;
+            return;
+        }
         runActions(
                 0,
                 switch (status) {
