@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.hatask.MasterOnly;
 import org.hatask.Role;
@@ -116,13 +117,14 @@ final class CallsOnThis {
             for (MethodCalls.Call call : calls.getOrDefault(open.remove(), List.of())) {
                 Executable called = target(call);
                 TaskMethod task = calledTask(call, called);
-                if (task != null
-                        && task.requirement() != null
+                if (task == null) {
+                    // The calls of a task are checked against that task's own declaration.
+                    if (called != null && reached.add(called)) {
+                        open.add(called);
+                    }
+                } else if (task.requirement() != null
                         && !(caller == null ? meetsRequirement(entry, task) : mayCall(caller, task))) {
                     throw refusal(entry, call, task);
-                }
-                if (called != null && reached.add(called)) {
-                    open.add(called);
                 }
             }
         }
@@ -148,21 +150,31 @@ final class CallsOnThis {
                 REMEDY + (isTask ? "" : " If only tasks use the calling method, make it private."));
     }
 
-    /** Accepts recursion, an overload, and a direct task for which the caller already runs in the right place. */
+    /** Returns whether the caller already runs where the task must run, and whether it can stand in for the rest of the task's declaration. */
     private static boolean mayCall(TaskMethod caller, TaskMethod task) {
+        boolean hasRole = task.declaredRole() == Role.ANY
+                || (task.declaredRole() == caller.declaredRole()
+                        && task.declaredGroup().equals(caller.declaredGroup()));
+        if (!hasRole || !Placement.requires(caller).containsAll(Placement.requires(task))) {
+            return false;
+        }
         String then = StoredSettings.then(task);
-        return KotlinFunctions.name(caller.method()).equals(KotlinFunctions.name(task.method()))
-                || (!task.isDurable()
-                        && task.keyParameter() == BalanceSettings.NO_KEY
-                        && task.declaredRole() == caller.declaredRole()
-                        && task.declaredGroup().equals(caller.declaredGroup())
-                        && Placement.requires(task).equals(Placement.requires(caller))
-                        && (then == null || then.equals(StoredSettings.then(caller))));
+        // In a parent, a durable task is meant as a child.
+        if ((then != null || task.isDurable()) && !Objects.equals(then, StoredSettings.then(caller))) {
+            return false;
+        }
+        boolean isItselfOrOverload = KotlinFunctions.name(caller.method()).equals(KotlinFunctions.name(task.method()));
+        return isItselfOrOverload
+                ? !task.isDurable() || caller.isDurableOrScheduled()
+                : !task.isDurable() && !task.hasLimit() && task.keyParameter() == BalanceSettings.NO_KEY;
     }
 
     /** Recognizes a node that initializes itself with its {@code ALL} task, and code that Spring starts only on the task's master. */
     private boolean meetsRequirement(Executable entry, TaskMethod task) {
-        if (task.isDurable() || !Placement.requires(task).isEmpty() || StoredSettings.then(task) != null) {
+        if (task.isDurable()
+                || task.hasLimit()
+                || StoredSettings.then(task) != null
+                || !Placement.requires(task).isEmpty()) {
             return false;
         }
         MergedAnnotations annotations = MergedAnnotations.from(entry);

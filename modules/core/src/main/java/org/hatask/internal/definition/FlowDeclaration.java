@@ -29,8 +29,7 @@ record FlowDeclaration(TaskMethod task) {
                     "Use a value between " + -FlowSettings.MAX_PRIORITY + " and " + FlowSettings.MAX_PRIORITY
                             + ", in the annotation or with " + property("priority") + ".");
         }
-        LimitProperties configured = requireNonNullElse(override.limit(), LimitProperties.NONE);
-        TaskLimit limit = limit(annotation.limit(), configured);
+        TaskLimit limit = limit();
         int slots = requireNonNullElse(override.slots(), annotation.slots());
         task.check("slots", slots, slots >= 0 && slots <= MAX_SLOTS, "between 0 and " + MAX_SLOTS);
         FlowSettings flow = new FlowSettings(priority, limit, task.keyParameter(), slots);
@@ -46,7 +45,10 @@ record FlowDeclaration(TaskMethod task) {
         return flow;
     }
 
-    private @Nullable TaskLimit limit(Limit declared, LimitProperties configured) {
+    @Nullable
+    TaskLimit limit() {
+        Limit declared = task.annotation().limit();
+        LimitProperties configured = requireNonNullElse(task.override().limit(), LimitProperties.NONE);
         String name = configured.name() != null ? configured.name() : task.resolve(declared.name());
         int concurrency = declared.concurrency();
         Rate rate = rate(task.resolve(declared.rate()));

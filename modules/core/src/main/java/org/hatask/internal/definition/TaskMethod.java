@@ -75,6 +75,9 @@ record TaskMethod(
         if (StoredSettings.then(this) != null) {
             return "starts a batch";
         }
+        if (hasLimit()) {
+            return "has a limit";
+        }
         return Placement.requires(this).isEmpty() ? null : "requires labels";
     }
 
@@ -87,6 +90,10 @@ record TaskMethod(
     /** Returns the strategy that is set for this task alone, and so neither by a type's annotation nor by the default. */
     Balance ownBalance() {
         return requireNonNullElse(override.balance(), isAnnotatedItself ? annotation.balance() : Balance.DEFAULT);
+    }
+
+    boolean hasLimit() {
+        return new FlowDeclaration(this).limit() != null;
     }
 
     boolean hasAsync() {

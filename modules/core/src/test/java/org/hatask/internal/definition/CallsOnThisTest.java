@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.Limit;
 import org.hatask.MasterOnly;
 import org.hatask.Role;
 import org.hatask.TaskKey;
@@ -225,6 +226,38 @@ class CallsOnThisTest {
         }
     }
 
+    static class OverloadAsChild extends Desk {
+        @HaTask(name = "mail-all", delivery = Delivery.DURABLE, then = "close")
+        public void mail(List<String> addresses) {
+            addresses.forEach(this::mail);
+        }
+    }
+
+    static class DirectOverload extends Desk {
+        @HaTask(name = "mail-all")
+        public void mail() {
+            mail("everybody");
+        }
+    }
+
+    static class OverloadElsewhere extends Desk {
+        @HaTask(name = "settle-days", role = Role.WORKER)
+        public void settle(int days) {
+            settle();
+        }
+    }
+
+    static class BesideItsLimit {
+        @HaTask
+        public void refresh() {
+            load();
+        }
+
+        @HaTask(limit = @Limit(concurrency = 1))
+        @Scheduled(cron = "@daily")
+        public void load() {}
+    }
+
     abstract static class Template<T> {
         @HaTask
         public void handle(T value) {
@@ -251,10 +284,14 @@ class CallsOnThisTest {
         "OtherKey, OtherKey.transfer() calls credit(), has the role MASTER",
         "OutsideItsBatch, OutsideItsBatch.start() calls split(), starts a batch",
         "TaskOfAMasterOnlyBean, TaskOfAMasterOnlyBean.poll() calls settle(), has the role MASTER",
+        "OverloadAsChild, OverloadAsChild.mail() calls mail(), is durable",
+        "DirectOverload, DirectOverload.mail() calls mail(), is durable",
+        "OverloadElsewhere, OverloadElsewhere.settle() calls settle(), has the role MASTER",
+        "BesideItsLimit, BesideItsLimit.refresh() calls load(), has a limit",
         "ThroughABridge, ThroughABridge.handle() calls store(), is durable",
         "InAnonymousClass, InAnonymousClass.order() calls mail(), is durable",
         "InInnerClass, InInnerClass.close() calls settle() on 'this' in helper(), has the role MASTER",
-        "ThroughATask, ThroughATask.order() calls mail() on 'this' in confirm(), is durable",
+        "ThroughATask, ThroughATask.confirm() calls mail(), is durable",
         "Direct, Direct.order() calls mail() on 'this', is durable",
         "ThroughHelpers, ThroughHelpers.close() calls settle() on 'this' in finish(), has the role MASTER",
         "InLambda, InLambda.all() calls price(), has the role WORKER",
@@ -297,8 +334,9 @@ class CallsOnThisTest {
         }
     }
 
-    static class DelegatingParent extends Desk {
-        @HaTask(name = "mail-all", delivery = Delivery.DURABLE, then = "close")
+    static class ScheduledOverload extends Desk {
+        @HaTask(name = "mail-all", role = Role.MASTER)
+        @Scheduled(cron = "@daily")
         public void mail() {
             mail("everybody");
         }
@@ -350,7 +388,7 @@ class CallsOnThisTest {
             anywhere();
         }
 
-        @HaTask(requires = "gpu")
+        @HaTask(requires = {"gpu", "ssd"})
         public void renderTwice() {
             render();
         }
@@ -435,7 +473,7 @@ class CallsOnThisTest {
                 ProxyInAnonymousClass.class,
                 TaskWithHelper.class,
                 DelegatingOverload.class,
-                DelegatingParent.class,
+                ScheduledOverload.class,
                 TaskForAnyNode.class,
                 Replaced.class,
                 LoadsItsCache.class,
