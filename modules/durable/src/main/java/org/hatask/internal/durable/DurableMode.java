@@ -32,7 +32,7 @@ interface DurableMode {
     @Nullable
     BatchStaging staging();
 
-    /** Throws if a submission of the current thread, which has no {@link #staging}, was meant as the child of a batch. */
+    /** Checks a submission of a thread without a {@link #staging}. If it was meant as a child, throws or lets its parent fail later. */
     default void refuseLostChild() {}
 
     /** Wakes a node for new tasks that are due, unless they are paused. Called after the commit, with the name of each task. */

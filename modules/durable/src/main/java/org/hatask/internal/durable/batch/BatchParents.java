@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -17,6 +18,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.durable.worker.AttemptJournal;
 import org.hatask.internal.execute.Children;
 import org.hatask.internal.execute.Journal;
@@ -37,7 +39,20 @@ public final class BatchParents implements Children.Factory {
     /** The staging of the call of {@link org.hatask.HaTasks#batch} on the current thread. A forked thread must not inherit it. */
     private final ThreadLocal<@Nullable BatchStaging> block = new ThreadLocal<>();
 
-    /** The attempts in which such calls are running. */
+    /**
+     * The {@link BatchStaging#hasStrayTask} of the parent that has started the current thread, directly or through other threads. A pool
+     * may keep that thread for unrelated work, so its tasks never become children. The parent's own thread holds no flag, because that
+     * thread goes on to other tasks.
+     */
+    private final ThreadLocal<@Nullable AtomicBoolean> startedBy = new InheritableThreadLocal<>() {
+        @Override
+        protected @Nullable AtomicBoolean childValue(@Nullable AtomicBoolean ofStarter) {
+            BatchStaging starter = bound();
+            return starter == null ? ofStarter : starter.hasStrayTask;
+        }
+    };
+
+    /** The attempts in which calls of {@link org.hatask.HaTasks#batch} are running. */
     private final Map<BatchStaging, TaskContext> attemptsOfBlocks = new ConcurrentHashMap<>();
 
     /** The tasks of the running parents. A call of {@link org.hatask.HaTasks#batch} has none. */
@@ -108,6 +123,8 @@ public final class BatchParents implements Children.Factory {
             }
         });
         active.add(staging);
+        // The JDK calls childValue only if the starting thread has an entry.
+        startedBy.set(startedBy.get());
         try {
             staging.open(
                     journal == null || journal.checkpointChildren() == 0
@@ -128,6 +145,12 @@ public final class BatchParents implements Children.Factory {
                     "HaTasks.batch(…) was called while batch " + enclosing.id() + " collects its children, and"
                             + " nothing is submitted. For a nested batch, submit a child that has @HaTask(then = …).");
         }
+        if (Transaction.isWriting() && !tasks.joinsTransaction()) {
+            throw new IllegalStateException("HaTasks.batch(…) submits nothing, because the task store cannot join the"
+                    + " current transaction, so a crash after the commit would lose the batch. In this transaction, submit a"
+                    + " durable task that has @HaTask(then = \"" + then + "\"), and let that task submit the children.");
+        }
+        reportStrayTask();
         Batch.Parent parent = new Batch.Parent(null, 1, incarnation(), null, null, null);
         BatchStaging staging = start(thenTasks.ids().get(), parent, then, null, () -> true);
         // The context of a @MasterOnly bean is shared by unrelated threads.
@@ -161,10 +184,14 @@ public final class BatchParents implements Children.Factory {
     }
 
     /**
-     * Refuses a submission outside any batch if a parallel stream makes it through a lambda of a running parent's method. The parent's own
-     * thread may get no element of the stream. The stream passes the exception to the parent, so the attempt need not be identified.
+     * Reports a submission outside any batch to the parent that has started the current thread, if there is one.
+     *
+     * <p>Refuses the submission if a parallel stream makes it through a lambda of a running parent's method, because the parent has not
+     * started the threads of the common pool. The parent's own thread may get no element of the stream. The stream passes the exception
+     * to the parent, so the attempt need not be identified.
      */
     public void refuseLostChild() {
+        reportStrayTask();
         if (parentTasks.isEmpty() || !ForkJoinTask.inForkJoinPool() || !ParallelStreams.isInside()) {
             return;
         }
@@ -183,6 +210,13 @@ public final class BatchParents implements Children.Factory {
                 throw refusal;
             }
         });
+    }
+
+    private void reportStrayTask() {
+        AtomicBoolean hasStrayTask = active.isEmpty() ? null : startedBy.get();
+        if (hasStrayTask != null) {
+            hasStrayTask.set(true);
+        }
     }
 
     private @Nullable BatchStaging bound() {

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -77,6 +78,9 @@ public final class BatchStaging implements Children {
 
     /** Whether other threads may have submitted tasks that were meant as children. */
     private volatile boolean hasLostChildren;
+
+    /** Whether a thread that the parent has started has submitted a task outside the batch. That thread may outlive this object. */
+    final AtomicBoolean hasStrayTask = new AtomicBoolean();
 
     /**
      * @param then the staged {@code then} task; null to keep that of an earlier attempt
@@ -291,6 +295,13 @@ public final class BatchStaging implements Children {
         requireAllChildren();
         lock.lock();
         try {
+            if (total == 0 && hasStrayTask.get()) {
+                throw new LostChildrenException(
+                        "Batch " + id + " has failed, because it has no child, but a thread that its parent has started"
+                                + " submitted durable tasks. Those tasks are no children, and have started outside the batch.",
+                        "Let the threads only call HaTasks.prepare, and pass the results to HaTasks.submitAll on the"
+                                + " parent's thread. A task can also pass its context with TaskContext.wrap.");
+            }
             List<TaskRecord> success =
                     parent.isStored() || phase == Phase.REPEATED ? List.of() : List.of(Objects.requireNonNull(then));
             if (!Transaction.isOpen() && !tasks.joinsTransaction()) {

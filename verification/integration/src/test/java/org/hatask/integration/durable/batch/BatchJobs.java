@@ -129,7 +129,7 @@ class BatchJobs {
         CompletableFuture.runAsync(() -> submitParts(tasks.getObject(), number)).join();
     }
 
-    /** Submits from a parallel stream, but never on its own thread. */
+    /** Submits one child, and then from a parallel stream that does not use its own thread. */
     @HaTask(name = "pooled", delivery = DURABLE, then = "close", retry = @Retry(maxAttempts = 2, delay = "1ms"))
     public void pooled(String style) throws Exception {
         HaTasks own = tasks.getObject();
@@ -140,6 +140,7 @@ class BatchJobs {
                         .forEach(own::submitAll);
             default -> () -> submitUnrelatedPart(own);
         };
+        submitParts(own, 2);
         ForkJoinPool pool = new ForkJoinPool(1);
         try {
             CompletableFuture.runAsync(stream, pool).get();
@@ -151,6 +152,11 @@ class BatchJobs {
     /** Any other thread could run this code while a parent runs. */
     static void submitUnrelatedPart(HaTasks tasks) {
         IntStream.of(9).parallel().forEach(i -> submitParts(tasks, i));
+    }
+
+    @HaTask(name = "relay")
+    public void relay(int number) {
+        submitParts(tasks.getObject(), number);
     }
 
     @HaTask(name = "nightly", then = "close")

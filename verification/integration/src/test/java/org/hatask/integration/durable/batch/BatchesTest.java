@@ -16,7 +16,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -38,11 +41,14 @@ import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -185,6 +191,85 @@ class BatchesTest {
                         .total())
                 .isZero();
         eventually(() -> STARTED.contains(7));
+    }
+
+    private void submitOnNewThread(String style, HaTasks own) {
+        switch (style) {
+            case "gatherer" ->
+                Stream.of(1)
+                        .gather(Gatherers.mapConcurrent(2, i -> submitParts(own, i)))
+                        .forEach(ids -> assertThat(ids).hasSize(1));
+            case "executor" -> onNewThread(() -> own.submitAll(List.of(own.prepare("part", 1, ""))));
+            case "indirect" -> onNewThread(() -> onNewThread(() -> submitParts(own, 1)));
+            default -> onNewThread(() -> own.batch("sum", () -> submitParts(own, 1)));
+        }
+    }
+
+    private static void onNewThread(Runnable work) {
+        try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+            CompletableFuture.runAsync(work, executor).join();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"gatherer", "executor", "indirect", "batch"})
+    void aParentWithoutChildrenFailsOnceIfItsNewThreadHasSubmittedATask(String style) {
+        BatchJobs.script = (own, context) -> submitOnNewThread(style, own);
+
+        String id = tasks.prepare("parent").submit().id();
+
+        awaitState(id, BatchState.ABANDONED);
+        assertThat(tasks.find(id).orElseThrow().state()).isEqualTo(TaskState.FAILED);
+        assertThat(tasks.find(id).orElseThrow().attempts()).isOne();
+        assertThat(operator.detail("durable", id).toString()).contains("has no child", "have started");
+        eventually(() -> STARTED.contains(1));
+        assertThat(CLOSED).isEmpty();
+    }
+
+    @Test
+    void aDirectParentAndACallOfBatchFailForTheSameReason() {
+        BatchJobs jobs = cluster.node("n1").bean(BatchJobs.class);
+        BatchJobs.script = (own, context) -> submitOnNewThread("gatherer", own);
+
+        assertThatThrownBy(jobs::direct).hasMessageContaining("has no child");
+        assertThatThrownBy(() -> tasks.batch("close", () -> submitOnNewThread("gatherer", tasks)))
+                .hasMessageContainingAll("has no child", "have started", "submitAll");
+        assertThatThrownBy(() -> tasks.batch("close", () -> onNewThread(new FutureTask<>(() -> jobs.part(1, "")))))
+                .hasMessageContaining("has no child");
+
+        eventually(() -> STARTED.size() == 3);
+        assertThat(CLOSED).isEmpty();
+    }
+
+    @Test
+    void aThreadThatAnEarlierBatchHasStartedDoesNotFailAnEmptyBatch() {
+        try (ExecutorService shared = Executors.newSingleThreadExecutor()) {
+            tasks.batch("sum", () -> CompletableFuture.runAsync(() -> {}, shared).join());
+
+            String id = tasks.batch(
+                    "close",
+                    () -> CompletableFuture.runAsync(() -> submitParts(tasks, 9), shared)
+                            .join());
+
+            assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isZero();
+            eventually(() -> STARTED.contains(9));
+        }
+    }
+
+    @Test
+    void theThreadsOfNestedCallsDoNotFailAnEmptyBatch() {
+        // The pools of a new node have no threads yet.
+        HaTestNode fresh = cluster.add(
+                "fresh", PostgreSqlLimitedTasksTest.properties(database).toArray(String[]::new));
+        try {
+            String id = fresh.bean(HaTasks.class)
+                    .batch("close", () -> IntStream.of(1, 2, 3).forEach(fresh.bean(BatchJobs.class)::relay));
+
+            assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isZero();
+            eventually(() -> STARTED.size() == 3);
+        } finally {
+            cluster.stop("fresh");
+        }
     }
 
     @Test
@@ -558,6 +643,23 @@ class BatchesTest {
 
         awaitState(committed, BatchState.SUCCEEDED);
         assertThat(STARTED).containsExactly(1);
+    }
+
+    @Test
+    void aBatchIsRefusedOnlyInAWritableTransactionThatTheStoreCannotJoin() {
+        TransactionTemplate foreign = new TransactionTemplate(new JdbcTransactionManager(database.dataSource("")));
+        TransactionTemplate own = transaction(TransactionDefinition.PROPAGATION_REQUIRED);
+
+        assertThatThrownBy(() -> foreign.execute(_ -> tasks.batch("close", () -> submitParts(tasks, 91))))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContainingAll("cannot join", "durable task");
+        String joined = own.execute(_ -> foreign.execute(_ -> tasks.batch("close", () -> submitParts(tasks, 1))));
+        foreign.setReadOnly(true);
+        String readOnly = foreign.execute(_ -> tasks.batch("close", () -> submitParts(tasks, 2)));
+
+        awaitState(joined, BatchState.SUCCEEDED);
+        awaitState(readOnly, BatchState.SUCCEEDED);
+        assertThat(STARTED).containsExactlyInAnyOrder(1, 2);
     }
 
     @Test
