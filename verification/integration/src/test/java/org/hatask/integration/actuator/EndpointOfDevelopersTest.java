@@ -356,10 +356,13 @@ class EndpointOfDevelopersTest {
         }
     }
 
-    @Test
-    void aDnsRebindingPageCannotSendCommands() throws Exception {
+    @ParameterizedTest
+    @EnumSource(
+            value = WebApplicationType.class,
+            names = {"SERVLET", "REACTIVE"})
+    void aDnsRebindingPageCannotSendCommands(WebApplicationType type) throws Exception {
         try (ConfigurableApplicationContext node = start(
-                WebApplicationType.SERVLET,
+                type,
                 "management.endpoints.web.exposure.include=ha",
                 "management.endpoint.ha.access=unrestricted",
                 "management.endpoint.ha.command-roles=*",

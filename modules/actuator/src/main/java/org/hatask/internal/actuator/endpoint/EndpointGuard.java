@@ -20,8 +20,9 @@ public final class EndpointGuard {
     /** The JSON body for {@link AccessDecision#FORBIDDEN}. An application's error page would hide the reason. */
     static final String LOGIN_REQUIRED = """
             {"loginRequired": true, "message": "The command was refused, because it has no login and was sent to a host \
-            name that is not this node's, such as that of a load balancer. Protect the endpoint with a login, or use \
-            the node's IP address and set management.endpoint.ha.command-roles=*."}""";
+            name that is not this node's, such as that of a load balancer. Protect the endpoint with a login. If only \
+            operators can reach this port, use the node's IP address and set management.endpoint.ha.command-roles=* \
+            instead."}""";
 
     /** The limit for the body of a command, whose parameters are all short. */
     static final int MAX_BODY_BYTES = 64 * 1024;
