@@ -14,13 +14,13 @@ public interface TaskSubmission {
      * Sets a key that prevents duplicate submissions. A later submission with the same task name and key stores nothing and returns
      * the existing task, even if its arguments or options differ.
      *
-     * <p>All users and tenants have the same keys, so include the tenant or the user. If the existing task belongs to another user, and
-     * returns a value or has other arguments or registered values, the submission is refused. This check applies only to two logged-in
-     * users with different names. An anonymous caller, a caller without a user and a caller of {@link #sharedIdempotencyKey} get the
-     * existing task and its result, also if another user has submitted it.
+     * <p>All users and tenants have the same keys, so include the tenant or the user. The submission is refused if both it and the
+     * existing task have a registered value, such as the tenant, and the two values are neither {@code equals} nor identical when
+     * serialized. The MDC and the values of frameworks may differ.
      *
-     * <p>That check compares the arguments by their serialized fields, not by {@code equals}. The class of a JDK list, set or map does
-     * not matter, and neither does the order in a set or map.
+     * <p>It is also refused if the existing task belongs to another logged-in user, and returns a value or has other arguments. That check
+     * compares the arguments by their serialized fields, not by {@code equals}. The class of a JDK list, set or map does not matter, and
+     * neither does the order in a set or map. An anonymous caller and a caller without a user get the task and the result of any user.
      *
      * <p>The key is in use for as long as the task is stored, even if the task has failed or was cancelled. A finished task is kept
      * for its {@linkplain HaTask#retention retention}. To repeat the work, use another key or let an operator retry the task.
@@ -33,9 +33,9 @@ public interface TaskSubmission {
     TaskSubmission idempotencyKey(String key);
 
     /**
-     * Sets a key like {@link #idempotencyKey}, and accepts the existing task even if it belongs to another user. That task keeps its own
-     * user and arguments. This also applies if that user has called {@link #idempotencyKey}, so use this method only if every user may
-     * see the result. Of both methods, the last call applies.
+     * Sets a key like {@link #idempotencyKey}, and accepts the existing task even if it belongs to another user or tenant. That task keeps its
+     * own user, values and arguments. This also applies if that user has called {@link #idempotencyKey}, so use this method only if every
+     * user may see the result. Of both methods, the last call applies.
      *
      * @param key 1 to 200 characters, without NUL and without half of a surrogate pair
      * @return this submission
@@ -78,7 +78,8 @@ public interface TaskSubmission {
 
     /**
      * Replaces the waiting task that has the same {@linkplain #idempotencyKey idempotency key}, instead of returning that task unchanged.
-     * Together with {@link #startAfter}, this debounces a series of updates.
+     * Together with {@link #startAfter}, this debounces a series of updates. Any user may replace the task, but the submission is refused
+     * if a registered value differs from that of the earlier task, also of a finished one.
      *
      * <ul>
      *   <li>A task that waits for its first attempt or for a retry keeps its id. The task gets the arguments, the options, the user and
@@ -112,8 +113,8 @@ public interface TaskSubmission {
      * @return the stored task, or the existing task with the same idempotency key
      * @throws IllegalArgumentException if the time to live is not longer than the delay, {@link #replaceWaiting} has no idempotency key,
      *     or the task store does not support an option
-     * @throws HaTaskRejectedException if the {@linkplain #idempotencyKey idempotency key} belongs to another user, or if the user or
-     *     a registered value differs from the one at {@link HaTasks#prepare}. The MDC and an anonymous user may differ
+     * @throws HaTaskRejectedException if the {@linkplain #idempotencyKey idempotency key} belongs to another user or tenant, or if the
+     *     user or a registered value differs from the one at {@link HaTasks#prepare}. The MDC and an anonymous user may differ
      * @throws TaskStoreException if the store is unavailable or full, the arguments are too large, the idempotency key contains NUL,
      *     the idempotency key or the {@link TaskKey} contains half of a surrogate pair, or the transaction is routed to a
      *     database that no node polls. The task is then not stored, except that the outcome of a

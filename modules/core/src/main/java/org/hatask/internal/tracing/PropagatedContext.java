@@ -181,7 +181,8 @@ public final class PropagatedContext implements CallerContext {
         try {
             Object one = deserialize(first);
             Object other = deserialize(second);
-            return Objects.deepEquals(one, other) || serialize(one).equals(serialize(other));
+            return Objects.deepEquals(one, other)
+                    || stateFormat.haveSameState(new Object[] {one}, new Object[] {other});
         } catch (ValueCodecException | RuntimeException e) {
             return false;
         }
@@ -215,7 +216,8 @@ public final class PropagatedContext implements CallerContext {
                 .filter(key -> !RegisteredValue.isFrameworkKey(key))
                 .findFirst()
                 .map(key -> "this node has no ScopedValue bean and no ThreadLocalAccessor for " + describe(key)
-                        + ". Register it on all nodes before they start, and keep it until its tasks have finished");
+                        + ". Register it on all nodes, at the latest while the beans are created. Keep it until its tasks"
+                        + " have finished, and its schedules were removed");
     }
 
     /** Returns null if the text is empty or invalid. */

@@ -31,6 +31,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TestWrites;
+import org.hatask.internal.durable.model.DuplicateCheck;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -204,6 +205,33 @@ abstract class TaskTransactionConformanceTest extends TaskTableConformanceTest {
         assertThat(pending(newest)).containsExactly(first);
         assertThat(jdbc.queryForList("SELECT id FROM ha_task_key", String.class))
                 .containsExactly(first.id());
+    }
+
+    @Test
+    void aReplacementThatLosesARaceIsRefusedAndItsTransactionCommits() {
+        TaskRecord first = task("mail").idempotencyKey("k").build(newest).edit(draft -> draft.context = "ash");
+        TaskRecord later = task("mail").idempotencyKey("k").arguments("2").build(newest);
+        DuplicateCheck check = checkOf("ash", owner -> Optional.of(owner.context()));
+        transaction.setIsolationLevel(Connection.TRANSACTION_READ_COMMITTED);
+        Runnable refused = () -> transaction.executeWithoutResult(status -> {
+            assertThatThrownBy(() -> newest.replaceWaiting(later, check))
+                    .isInstanceOf(HaTaskRejectedException.class)
+                    .hasMessage("ash");
+            jdbc.update("INSERT INTO application VALUES (1)");
+        });
+
+        transaction
+                .execute(status -> {
+                    submit(first);
+                    return CompletableFuture.runAsync(refused);
+                })
+                .join();
+
+        assertThatThrownBy(() -> newest.replaceWaiting(later, check)).hasMessage("ash");
+        assertThatThrownBy(() -> newest.replacePlaceholderAndWaiting(later, check))
+                .hasMessage("ash");
+        assertThat(jdbc.queryForList("SELECT * FROM application")).hasSize(1);
+        assertThat(pending(newest)).containsExactly(first);
     }
 
     @ParameterizedTest
