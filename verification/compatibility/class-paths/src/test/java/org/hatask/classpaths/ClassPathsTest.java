@@ -139,6 +139,7 @@ class ClassPathsTest {
                         "--spring.security.user.roles=OPERATOR",
                         "--management.endpoints.web.exposure.include=health,ha",
                         "--management.endpoint.ha.access=unrestricted",
+                        "--management.endpoint.ha.command-roles=*",
                         // The application has no message broker.
                         "--management.health.jms.enabled=false",
                         "--spring.jpa.open-in-view=false",
@@ -156,10 +157,8 @@ class ClassPathsTest {
         assertThat(json(request(node + "/actuator/health")).path("status").asText())
                 .isEqualTo("UP");
         assertThat(json(request(node + "/actuator/ha")).path("now").asText()).matches(TIME);
-        assertThat(json(request(node + "/actuator/ha")).has("detailsHidden")).isFalse();
         if (library != Library.OAUTH2) {
-            JsonNode proxied = json(request(node + "/actuator/ha").header("Via", "1.1 proxy"));
-            assertThat(proxied.has("detailsHidden"))
+            assertThat(json(request(node + "/actuator/ha")).has("detailsHidden"))
                     .as("only an application with a login knows the operator")
                     .isEqualTo(library != Library.SECURITY);
         }
