@@ -56,7 +56,7 @@ public record Schema(String prefix, Mode mode, int version) {
     /** The SQL state, in the class of schema errors, for tables that no longer list the version of this node. */
     private static final String WRONG_VERSION = "42HA1";
 
-    private static final int CURRENT_VERSION = 3;
+    private static final int CURRENT_VERSION = 4;
 
     /** An attempt can fail because a table is busy or, without a lock, because another process runs the same script. */
     private static final int ATTEMPTS = 10;

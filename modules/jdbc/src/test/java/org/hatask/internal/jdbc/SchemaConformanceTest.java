@@ -362,7 +362,7 @@ abstract class SchemaConformanceTest {
                 .findFirst()
                 .orElseThrow()
                 .text()
-                .replaceAll("\\b4\\b", String.valueOf(NEXT));
+                .replaceAll("\\b5\\b", String.valueOf(NEXT));
     }
 
     private void start(DataSource source, Schema schema) throws SQLException {
