@@ -22,7 +22,7 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 /** Wraps the task store of one node, so that a test can cut the node off or kill it. Thread-safe. */
 final class TaskStoreConnection implements BeanPostProcessor {
 
-    /** The methods that do not access the stored data. */
+    /** The methods that do not access the stored data, or that only prepare a later write. */
     private static final Set<String> LOCAL_METHODS = Set.of(
             "fits",
             "describeSizeLimit",
@@ -36,6 +36,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
             "identity",
             "beforeCommit",
             "reachesStore",
+            "insertMarker",
             "onCompletion");
 
     /** The parts of the store, which have the same faults. */

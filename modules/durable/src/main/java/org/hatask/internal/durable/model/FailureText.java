@@ -61,6 +61,18 @@ public final class FailureText {
         String note = " (Not retried: the task's transaction reached its commit before the returned future was"
                 + " complete, so a retry, also by hand, would repeat its changes. To retry the asynchronous work,"
                 + " move it to a task without a writable @Transactional.)";
+        return withNote(cause, note);
+    }
+
+    /** Describes the end of an attempt whose transaction the database has committed in part. */
+    static String afterUnseenCommit(String cause) {
+        String note = " (Not retried: a statement such as TRUNCATE has committed a part of the task's transaction, so"
+                + " a retry, also by hand, would repeat that part. Use DELETE, or run the statement outside the"
+                + " transaction.)";
+        return withNote(cause, note);
+    }
+
+    private static String withNote(String cause, String note) {
         return OneLine.of(cause, TaskFailure.MAX_MESSAGE - note.length()) + note;
     }
 }

@@ -90,8 +90,8 @@ public interface JournalStore {
     TaskTransaction currentTransaction();
 
     /**
-     * A transaction of the application in a running task. Each write locks the row of the task, and returns false if the claim has ended
-     * or a cancellation is requested. Used only by the thread of the transaction.
+     * A transaction of the application in a running task. {@link #keepClaim} and {@link #storeSuccess} lock the row of the task, and
+     * return false if the claim has ended or a cancellation is requested. Used only by the thread of the transaction.
      */
     interface TaskTransaction {
 
@@ -110,7 +110,22 @@ public interface JournalStore {
         /** Makes the database server end each statement after this time, where the server would not notice a closed socket. */
         void limitStatements(Duration timeout);
 
+        /**
+         * Begins the transaction with a marker, if the database could end the transaction unseen. Returns false if it has written none.
+         * If a marker outlives its attempt, the store {@linkplain Transitions#failAfterUnseenCommit fails the task}.
+         */
+        boolean insertMarker(TaskRecord task);
+
+        /** Deletes the marker just before the commit, and throws if a rollback has removed it. */
+        void deleteMarker(TaskRecord task);
+
+        /** Returns false if the transaction has certainly written nothing. Must precede {@link #keepClaim}, whose lock counts as a write. */
+        boolean mayHaveWritten();
+
         boolean keepClaim(TaskRecord task);
+
+        /** Stores {@link Transitions#failOnNodeLoss} after {@link #keepClaim}. */
+        void failOnNodeLoss(TaskRecord task);
 
         /** Stores a checkpoint after {@link #keepClaim}, and returns its number, which is higher than that of the replaced checkpoint. */
         long saveCheckpoint(Entry checkpoint);

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param end the outcome; null while the attempt runs
  * @param error the error message, the reason of a snooze, or null
  * @param onNodeLoss what happens to the task if the node is lost, as declared on the node of this attempt. The value is
- *     stored, because the node that handles the loss may run another version of the application
+ *     stored, because the node that handles the loss may run another version of the application. A
+ *     {@linkplain Transitions#failOnNodeLoss commit} can change it
  * @param excused whether the loss of this attempt does not count as a node death (see {@link TaskFailure.Kind#PARKED}),
  *     because its node was shutting down or has survived, or because the task was claimed {@linkplain ClaimRequest#inAdvance in advance}
  * @param traceId the id of the attempt's trace; null without a tracer, and for an attempt that has succeeded or was lost
@@ -91,6 +92,11 @@ public record TaskAttempt(
     /** Returns this attempt as one whose loss does not count as a node death. */
     public TaskAttempt asExcused() {
         return new TaskAttempt(number, node, epoch, startedAt, endedAt, end, error, onNodeLoss, true, traceId);
+    }
+
+    /** Returns this attempt as one whose loss fails the task. */
+    TaskAttempt failingOnNodeLoss() {
+        return new TaskAttempt(number, node, epoch, startedAt, endedAt, end, error, NodeLoss.FAIL, excused, traceId);
     }
 
     /** Returns this attempt with the id of its trace. */

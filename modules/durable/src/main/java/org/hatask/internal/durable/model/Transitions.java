@@ -215,10 +215,48 @@ public final class Transitions {
             draft.endClaim(TaskState.PENDING, now);
             draft.dueAt = dueTimeInPlace(task, now);
         } else {
-            String message = reason + " The task is not started again, because it has onNodeLoss = FAIL.";
+            String message = reason + " The task is not started again, because it has onNodeLoss = FAIL, or because its"
+                    + " transaction has committed changes before its future was complete.";
             draft.failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, message, null);
             draft.endClaim(TaskState.FAILED, now);
         }
+    }
+
+    /** Records that the attempt commits changes before its future is complete. Called in the transaction of the task. */
+    public static TaskRecord failOnNodeLoss(TaskRecord task) {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> draft.editLastAttempt(TaskAttempt::failingOnNodeLoss));
+    }
+
+    /** Returns whether the change ends a claim, and a further attempt or an operator's retry may follow. */
+    public static boolean leavesWorkUndone(TaskChange change) {
+        TaskState next = change.after().state();
+        return change.before().state() == TaskState.RUNNING
+                && (change.after().isWaiting() || next == TaskState.PARKED || next == TaskState.FAILED);
+    }
+
+    /**
+     * Replaces the result of a change that {@linkplain #leavesWorkUndone leaves work undone} with FAILED, because the database has
+     * committed a part of the attempt's transaction. Called by the store.
+     */
+    public static TaskRecord failAfterUnseenCommit(TaskChange change) {
+        TaskRecord task = change.after();
+        // A release has discarded the attempt.
+        TaskAttempt last = Objects.requireNonNull(
+                (task.attempt() == change.before().attempt() ? task : change.before()).lastAttempt());
+        TaskFailure own = last.end() == TaskAttempt.End.FAILED || last.end() == TaskAttempt.End.TIMED_OUT
+                ? Objects.requireNonNull(task.failure())
+                : new TaskFailure(
+                        TaskFailure.Kind.OUTCOME_UNKNOWN,
+                        Objects.requireNonNullElse(last.error(), "The attempt did not finish."),
+                        null);
+        String message = FailureText.afterUnseenCommit(own.message());
+        return task.edit(draft -> {
+            draft.failure = new TaskFailure(own.kind(), message, own.error(), own.step());
+            draft.unreadableOn.clear();
+            draft.dueAt = change.before().dueAt();
+            draft.endClaim(TaskState.FAILED, Objects.requireNonNullElse(last.endedAt(), last.startedAt()));
+        });
     }
 
     /**

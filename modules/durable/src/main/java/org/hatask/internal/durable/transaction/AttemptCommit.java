@@ -46,11 +46,34 @@ final class AttemptCommit {
 
     private long checkpointNo;
     private State state = State.OPEN;
+    private boolean hasMarker;
+    private boolean futureIsPending;
+    private boolean hasWrittenNothing;
 
     AttemptCommit(AttemptTransactions attempt, Claim claim, JournalStore.TaskTransaction transaction) {
         this.attempt = attempt;
         this.claim = claim;
         this.transaction = transaction;
+    }
+
+    /** Must precede the method, because a marker shows only what has happened after its insert. */
+    void insertMarker() {
+        hasMarker = transaction.insertMarker(claim.record());
+        // A rollback to an earlier savepoint removes the marker.
+        transaction.onCompletion(_ -> hasMarker = false);
+    }
+
+    boolean hasMarker() {
+        return hasMarker;
+    }
+
+    void onPendingFuture() {
+        futureIsPending = true;
+    }
+
+    /** Returns whether {@link #write} has found no changes of the method. Only a {@linkplain #onPendingFuture pending future} asks. */
+    boolean hasWrittenNothing() {
+        return hasWrittenNothing;
     }
 
     void save(Change change) {
@@ -101,6 +124,8 @@ final class AttemptCommit {
         success = returned == null ? null : attempt.toSuccess(returned.call(), returned.outcome());
         List<Change> changes = changes();
         checkpoint = success != null || changes.isEmpty() ? null : attempt.lockAndMerge(changes);
+        // JPA has flushed by now, and the store has neither locked the task nor written the checkpoint.
+        hasWrittenNothing = futureIsPending && !transaction.mayHaveWritten();
         boolean held =
                 success == null ? transaction.keepClaim(claim.record()) : transaction.storeSuccess(success.record());
         if (!held) {
@@ -108,6 +133,12 @@ final class AttemptCommit {
                     "The transaction of task " + claim.record()
                             + " is rolled back, because the task was cancelled or this attempt was superseded. Stop the attempt.",
                     null);
+        }
+        if (hasMarker) {
+            transaction.deleteMarker(claim.record());
+        }
+        if (futureIsPending && !hasWrittenNothing) {
+            transaction.failOnNodeLoss(claim.record());
         }
         if (checkpoint != null) {
             checkpointNo = transaction.saveCheckpoint(attempt.toEntry(checkpoint));

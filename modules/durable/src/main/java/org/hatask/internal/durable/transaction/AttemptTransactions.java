@@ -112,36 +112,49 @@ public final class AttemptTransactions implements TransactionHook {
         if (call.isReactive()) {
             return call.invocation().proceed();
         }
-        boolean guarded = guard();
-        if (guarded && (success != null || claim.hasCommittedBeforeResult())) {
+        AttemptCommit commit = join();
+        if (commit != null && (success != null || claim.hasCommittedBeforeResult())) {
             throw new IllegalStateException("Task " + call.attempt()
                     + " has already committed its changes, so advice cannot call its method again.");
         }
         Object returned;
         try {
+            // A second advice calls this method again, and another transaction would wait for the first marker.
+            if (commit != null && commits.values().stream().noneMatch(AttemptCommit::hasMarker)) {
+                commit.insertMarker();
+            }
             returned = call.invocation().proceed();
         } catch (Throwable e) {
             failureInTransaction = e;
             RollbackRule.afterException(call, e);
             throw e;
         }
-        Outcome.Succeeded outcome = RollbackRule.afterReturn(call, returned, claim::markCommittedBeforeResult);
-        if (guarded && outcome != null) {
+        Outcome.Succeeded outcome = RollbackRule.afterReturn(call, returned, () -> onPendingFuture(commit));
+        if (commit != null && outcome != null) {
             call.sealChildren();
             Objects.requireNonNull(join()).succeed(call, outcome);
         }
         return returned;
     }
 
-    /**
-     * Lets the transaction of the calling thread commit only while the attempt holds its claim and no cancellation is requested.
-     *
-     * @return false if the thread has no writing transaction on the data source of the task store or on a router
-     */
-    public boolean guard() {
-        return join() != null;
+    /** Makes the attempt the last one if its transaction commits changes. One that the store cannot join counts as having changes. */
+    private void onPendingFuture(@Nullable AttemptCommit commit) {
+        if (commit != null) {
+            commit.onPendingFuture();
+        }
+        RollbackRule.unlessRolledBack(() -> {
+            if (commit == null || !commit.hasWrittenNothing()) {
+                claim.markCommittedBeforeResult();
+            }
+        });
     }
 
+    /** Lets the transaction of the calling thread commit only while the attempt holds its claim and no cancellation is requested. */
+    public void guard() {
+        join();
+    }
+
+    /** Returns null if the thread has no writing transaction on the data source of the task store or on a router. */
     private @Nullable AttemptCommit join() {
         JournalStore.TaskTransaction transaction = store.currentTransaction();
         if (transaction == null) {

@@ -11,7 +11,7 @@ public interface Claim {
     /** Records that the attempt uses a transaction, a checkpoint or a batch in the store. */
     void markRecordsState();
 
-    /** Records that the method's transaction has committed, or may have, while the returned future was pending. */
+    /** Records that the method's transaction has committed changes, or may have, while the returned future was pending. */
     void markCommittedBeforeResult();
 
     /** Returns whether another attempt would repeat the changes of {@linkplain #markCommittedBeforeResult such a transaction}. */

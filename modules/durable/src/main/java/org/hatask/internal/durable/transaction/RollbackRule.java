@@ -29,11 +29,11 @@ final class RollbackRule {
     /**
      * Examines the return value of the method. Throws if the attempt was stopped, and treats a failed future like an exception.
      *
-     * @param onCommitBeforeResult runs if the returned future is pending, and the writing transaction then commits or may have committed
+     * @param onPending runs if the returned future is pending in a writable transaction
      * @return the success of the attempt; null if the method has returned a future that has not succeeded
      */
     static Outcome.@Nullable Succeeded afterReturn(
-            TransactionalCall call, @Nullable Object returned, Runnable onCommitBeforeResult)
+            TransactionalCall call, @Nullable Object returned, Runnable onPending)
             throws InterruptedException {
         try {
             call.requireNotStopped();
@@ -48,11 +48,7 @@ final class RollbackRule {
             // The transaction cannot wait for the future, because a task that it has submitted starts only after the
             // commit.
             if (Transaction.isWriting()) {
-                Transaction.onCompletion(completion -> {
-                    if (completion != Transaction.Completion.ROLLED_BACK) {
-                        onCommitBeforeResult.run();
-                    }
-                });
+                onPending.run();
             }
             return null;
         }
@@ -66,6 +62,15 @@ final class RollbackRule {
             afterException(call, reason);
             throw reason;
         }
+    }
+
+    /** Runs the action when the open transaction has committed, or may have. */
+    static void unlessRolledBack(Runnable action) {
+        Transaction.onCompletion(completion -> {
+            if (completion != Transaction.Completion.ROLLED_BACK) {
+                action.run();
+            }
+        });
     }
 
     /** Marks the transaction that the advice has started for the call. Must be called directly inside that advice. */

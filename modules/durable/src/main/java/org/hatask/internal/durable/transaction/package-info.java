@@ -35,8 +35,10 @@
  * </ol>
  *
  * <p>Without a committed success, the worker stores the outcome itself, as for a task without a transaction. It also does so after a
- * transaction that the store cannot join, after a reactive one, and for a future that was unfinished at the commit. A crash between the two
- * commits can then repeat the work. Any other end of such a future is final, because the {@code Claim} records the commit.
+ * transaction that the store cannot join, and after a reactive one. A crash between the two commits can then repeat the work.
+ *
+ * <p>If the returned future is pending, a transaction that has written makes its attempt the last one. The {@code Claim} records that for
+ * the worker, and the transaction stores {@code onNodeLoss = FAIL} in the running attempt for the other nodes.
  * A scheduled run without a task store gets only the rollback, from {@code RunWithoutStore}.
  *
  * <h2>A checkpoint</h2>
@@ -77,6 +79,7 @@
  *       end of that transaction, and read the checkpoint from the store.
  *   <li>The outcome is unknown after a submission: a joined row exists if and only if the transaction has committed. A write that waits
  *       for the commit is dropped, and an error is logged.
+ *   <li>MySQL or MariaDB ends the transaction while the method continues: {@code Markers} in the JDBC module detects that.
  *   <li>The store loses a committed checkpoint in a failover: the next checkpoint gets a number that the attempt has already seen, and its
  *       transaction rolls back.
  *   <li>Spring or Hibernate hides an exception behind that of the commit or the rollback: {@code AttemptTransactions.withRealCause}

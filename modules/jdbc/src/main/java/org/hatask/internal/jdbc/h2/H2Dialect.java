@@ -117,6 +117,11 @@ public final class H2Dialect implements TaskDialect, FenceDialect {
     }
 
     @Override
+    public boolean mayHaveWritten(SqlSession session) throws SQLException {
+        return SqlSession.queryText(session.connection(), "SELECT TRANSACTION_ID()") != null;
+    }
+
+    @Override
     public String upsert(String table, String key, String columns, String values) {
         return "MERGE INTO %s (%s) KEY (%s) VALUES (%s)".formatted(table, columns, key, values);
     }

@@ -373,6 +373,11 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
         return true;
     }
 
+    @Override
+    public boolean endsTransactionsUnseen() {
+        return true;
+    }
+
     /** {@link #idleLimit} restores the value after the transaction. */
     @Override
     public void shortenIdleLimit(SqlSession session, int seconds) throws SQLException {

@@ -388,6 +388,11 @@ public final class PostgreSqlDialect
     }
 
     @Override
+    public boolean mayHaveWritten(SqlSession session) throws SQLException {
+        return SqlSession.queryText(session.connection(), "SELECT txid_current_if_assigned()") != null;
+    }
+
+    @Override
     public Optional<SetupProblem> checkEncoding(SqlSession session, @Nullable String schema, List<String> tables)
             throws SQLException {
         String remedy = "Use a database with the encoding UTF8, for example through ha.task-store.data-source.";

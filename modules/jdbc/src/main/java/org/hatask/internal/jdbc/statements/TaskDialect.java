@@ -314,6 +314,16 @@ public interface TaskDialect extends Dialect {
         return statement;
     }
 
+    /** Returns whether a deadlock or a statement such as {@code TRUNCATE} can end a transaction, and the next statement begins another. */
+    default boolean endsTransactionsUnseen() {
+        return false;
+    }
+
+    /** Returns false if the transaction has certainly neither changed nor locked a row. */
+    default boolean mayHaveWritten(SqlSession session) throws SQLException {
+        return true;
+    }
+
     // Checks
 
     /**

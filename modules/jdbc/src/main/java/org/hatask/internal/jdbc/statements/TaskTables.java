@@ -55,6 +55,7 @@ final class TaskTables {
                 Map.entry("checkpoints", table + "_checkpoint"),
                 Map.entry("steps", table + "_step"),
                 Map.entry("progress", table + "_progress"),
+                Map.entry("markers", table + "_marker"),
                 Map.entry("workers", prefix + "worker"),
                 Map.entry("workerMayClaim", workerMayClaim(dialect.serverId(), prefix + "worker", cluster)),
                 Map.entry("control", prefix + "control"),

@@ -32,6 +32,7 @@ import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.hatask.internal.jdbc.transaction.ApplicationTransaction;
 import org.hatask.internal.jdbc.transaction.JdbcTaskTransaction;
+import org.hatask.internal.jdbc.transaction.Markers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -268,6 +269,7 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
      * @param cursors the last id that was read from each table; this method updates the map
      */
     boolean deleteUnused(Map<String, String> cursors) {
+        Markers.deleteUnused(connections);
         Set<String> ids = new TreeSet<>();
         for (String table : TABLES) {
             String sql = """

@@ -27,6 +27,7 @@ import org.hatask.internal.jdbc.statements.CorruptRowQuarantine;
 import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
+import org.hatask.internal.jdbc.transaction.Markers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,10 +113,11 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
     List<TaskChange> change(
             SqlSession session, Collection<String> ids, IfLocked ifLocked, UnaryOperator<TaskRecord> rule)
             throws SQLException {
-        List<TaskChange> changes = lock(session, ids, ifLocked).stream()
+        List<TaskChange> proposed = lock(session, ids, ifLocked).stream()
                 .map(task -> new TaskChange(task, rule.apply(task)))
                 .filter(change -> change.after() != change.before())
                 .toList();
+        List<TaskChange> changes = Markers.failIfCommitted(session, proposed);
         write(session, changes);
         return changes;
     }

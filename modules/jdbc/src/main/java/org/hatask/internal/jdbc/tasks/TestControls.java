@@ -30,7 +30,7 @@ public record TestControls(TaskStoreConnections connections) {
     /** Deletes every row of the cluster of a test that has ended. */
     void deleteCluster() {
         deleteAll();
-        deleteRows("keyLocks", "workers", "activity", "secrets");
+        deleteRows("keyLocks", "workers", "activity", "secrets", "markers");
     }
 
     private void deleteRows(String... tables) {

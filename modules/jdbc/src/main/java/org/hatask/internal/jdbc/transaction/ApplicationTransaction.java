@@ -22,7 +22,9 @@ import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -176,6 +178,14 @@ public final class ApplicationTransaction {
         /** Returns whether JPA or Hibernate commits the connection. See {@link #belongsToTransaction}. */
         private boolean isManagedByOrm() {
             return !holder.isSynchronizedWithTransaction();
+        }
+
+        /** Returns whether the transaction may not have its connection yet, and a key that the method sets could still choose one. */
+        boolean mayChooseTargetLater() {
+            boolean mayRoute = !alwaysJoins(boundDataSource)
+                    || dataSource instanceof AbstractDataSource
+                    || dataSource instanceof DelegatingDataSource;
+            return mayRoute && (isManagedByOrm() || holder.getConnection() instanceof ConnectionProxy);
         }
 
         /** Runs the action after the last write of the application, in the latest callback that the transaction offers. */

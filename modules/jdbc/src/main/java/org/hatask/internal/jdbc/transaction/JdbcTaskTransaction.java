@@ -2,14 +2,17 @@ package org.hatask.internal.jdbc.transaction;
 
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Dialects;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
@@ -43,6 +46,8 @@ public record JdbcTaskTransaction(
             "SELECT 1 FROM {tasks} {primaryKey} WHERE id = :id AND " + d.filter(IS_HELD) + " FOR UPDATE",
             IDLE_SECONDS));
 
+    private static final String SET_ATTEMPT = "UPDATE {tasks} SET running_attempt = :running_attempt WHERE id = :id";
+
     public static final Sql DELETE = new Sql(d -> "DELETE FROM {tasks} WHERE id = :id AND " + d.filter(IS_HELD));
 
     @Override
@@ -75,6 +80,34 @@ public record JdbcTaskTransaction(
         run(session -> {
             // A router may lead to another kind of database than the task store.
             Dialects.of(session.connection()).limitStatements(session, timeout);
+            return true;
+        });
+    }
+
+    @Override
+    public boolean insertMarker(TaskRecord task) {
+        return connections.dialect().endsTransactionsUnseen()
+                && !transaction.mayChooseTargetLater()
+                && reachesStore()
+                && run(session -> Markers.insert(session, task));
+    }
+
+    @Override
+    public void deleteMarker(TaskRecord task) {
+        run(session -> Markers.delete(session, task));
+    }
+
+    @Override
+    public boolean mayHaveWritten() {
+        return run(session -> TaskDialect.of(session).mayHaveWritten(session));
+    }
+
+    @Override
+    public void failOnNodeLoss(TaskRecord task) {
+        List<Column> columns = List.of(Column.named("running_attempt"));
+        Map<String, ?> row = connections.values(columns, Transitions.failOnNodeLoss(task));
+        run(session -> {
+            TaskDialect.of(session).withoutTableScans(session, () -> session.update(SET_ATTEMPT, row));
             return true;
         });
     }

@@ -199,6 +199,18 @@ class CommitApplication {
             return BODIES.get(id).call();
         }
 
+        @HaTask(name = "jpaFuture", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
+        @Transactional("jpa")
+        public CompletableFuture<String> jpaFuture(String id) throws Exception {
+            return BODIES.get(id).call();
+        }
+
+        @HaTask(name = "otherFuture", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
+        @Transactional("other")
+        public CompletableFuture<String> otherFuture(String id) throws Exception {
+            return BODIES.get(id).call();
+        }
+
         @HaTask(name = "readingFuture", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
         @Transactional(readOnly = true)
         public CompletableFuture<String> readingFuture(String id) throws Exception {

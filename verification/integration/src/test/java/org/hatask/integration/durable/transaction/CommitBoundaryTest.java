@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.TaskState.CANCELLED;
+import static org.hatask.TaskState.FAILED;
 import static org.hatask.TaskState.SUCCEEDED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NESTED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
 
 import java.sql.Connection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Phaser;
@@ -18,6 +20,7 @@ import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,6 +32,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** Shows which effects of a task commit together with its state. Each database has a subclass. */
 abstract class CommitBoundaryTest extends CommitFixture {
+
+    private volatile CompletableFuture<String> pending = new CompletableFuture<>();
 
     CommitBoundaryTest(HaTestCluster cluster, String url, String user) {
         super(cluster, url, user);
@@ -114,6 +119,73 @@ abstract class CommitBoundaryTest extends CommitFixture {
     @MethodSource("cases")
     void eachTransactionCaseEndsWithTheExpectedStateAndCommittedWrites(Case given) {
         assertEnds(submit(given.task(), given.body()), given.state(), given.effects());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"future", "jpaFuture"})
+    void aTaskThatHasCommittedChangesFailsIfItsNodeIsLostBeforeItsFuture(String task) {
+        String id = submit(task, () -> {
+            if (task.equals("future")) {
+                write("credit");
+            } else {
+                persist("credit");
+            }
+            loseNodeOnceBeforeTheFuture();
+        });
+
+        assertEnds(id, FAILED, "credit");
+        assertThat(tasks.find(id).orElseThrow().error()).contains("before its future was complete");
+    }
+
+    @Test
+    void aTaskThatHasWrittenNothingStartsAgainIfItsNodeIsLostBeforeItsFuture() {
+        String id = submit("future", this::loseNodeOnceBeforeTheFuture);
+
+        assertEnds(id, showsWrites() ? SUCCEEDED : FAILED, "");
+    }
+
+    private void loseNodeOnceBeforeTheFuture() {
+        if (isFirst()) {
+            pending = new CompletableFuture<>();
+            returned = pending;
+            afterCommit(this::loseNode);
+        } else {
+            returned = CompletableFuture.completedFuture("sent");
+        }
+    }
+
+    @AfterEach
+    void endTheLostAttempt() {
+        pending.complete("late");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"future", "jpaFuture"})
+    void aFutureThatFailsIsRetriedIfTheTransactionHasOnlyReadAndSavedACheckpoint(String task) {
+        String id = submit(task, () -> {
+            jdbc.queryForList("SELECT 1 FROM effect");
+            write(outside, "try" + nextPage());
+            TaskContext.current().saveCheckpoint(1);
+            failFutureAfterTransaction();
+        });
+
+        assertEnds(id, FAILED, showsWrites() ? "try0 try1" : "try0");
+    }
+
+    @Test
+    void aFutureThatFailsIsNotRetriedIfTheTransactionHasSubmittedATask() {
+        String id = submit("future", () -> {
+            submit("plain", () -> write("mail"));
+            failFutureAfterTransaction();
+        });
+
+        assertEnds(id, FAILED, "mail");
+        assertThat(tasks.find(id).orElseThrow().error()).contains("would repeat its changes");
+    }
+
+    /** Returns false for MySQL and MariaDB, where each writable transaction counts as one that has written. */
+    private boolean showsWrites() {
+        return url.contains(":h2:") || url.contains("postgresql");
     }
 
     @Test

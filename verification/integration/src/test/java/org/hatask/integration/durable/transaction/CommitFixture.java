@@ -6,6 +6,7 @@ import static org.springframework.transaction.TransactionDefinition.PROPAGATION_
 
 import com.zaxxer.hikari.HikariDataSource;
 import jakarta.persistence.EntityManagerFactory;
+import java.io.IOException;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
@@ -234,6 +235,24 @@ abstract class CommitFixture {
                 action.run();
             }
         });
+    }
+
+    void failFutureAfterTransaction() {
+        CompletableFuture<String> pending = new CompletableFuture<>();
+        returned = pending;
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                pending.completeExceptionally(new IOException("the mailbox is full"));
+            }
+        });
+    }
+
+    /** Lets the supervisor find the running attempt without a worker, as after the death of its node. */
+    void loseNode() {
+        outside.update(
+                "UPDATE ha_task SET worker_id = 'dead' WHERE id = ?",
+                TaskContext.current().taskId());
     }
 
     void inNewTransaction(Runnable work) {

@@ -44,8 +44,6 @@ import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Adds the cases that do not depend on the database. */
@@ -96,6 +94,10 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
                     TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
                 }),
                 new Case("a pending future of a read-only task", "readingFuture", FAILED, "try try", () -> {
+                    write(outside, "try");
+                    failFutureAfterTransaction();
+                }),
+                new Case("a pending future on another data source", "otherFuture", FAILED, "try", () -> {
                     write(outside, "try");
                     failFutureAfterTransaction();
                 }),
@@ -324,17 +326,6 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
                 .failsWithin(LONG)
                 .withThrowableThat()
                 .withCauseInstanceOf(IOException.class);
-    }
-
-    private void failFutureAfterTransaction() {
-        CompletableFuture<String> pending = new CompletableFuture<>();
-        returned = pending;
-        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public void afterCompletion(int status) {
-                pending.completeExceptionally(new IOException("the mailbox is full"));
-            }
-        });
     }
 
     @Test

@@ -8,7 +8,7 @@ import org.hatask.test.HaTestCluster;
 
 @HaClusterTest(nodes = 0, classes = CommitApplication.class)
 @NeedsDatabase(DatabaseKind.MARIADB)
-class MariaDbCommitBoundaryTest extends ServerCommitBoundaryTest {
+class MariaDbCommitBoundaryTest extends MarkedCommitBoundaryTest {
 
     MariaDbCommitBoundaryTest(HaTestCluster cluster, DatabaseServer database) {
         super(cluster, database.url() + "?sessionVariables=innodb_snapshot_isolation=ON", database.user());

@@ -8,7 +8,7 @@ import org.hatask.test.HaTestCluster;
 
 @HaClusterTest(nodes = 0, classes = CommitApplication.class)
 @NeedsDatabase(DatabaseKind.MYSQL)
-class MySqlCommitBoundaryTest extends ServerCommitBoundaryTest {
+class MySqlCommitBoundaryTest extends MarkedCommitBoundaryTest {
 
     MySqlCommitBoundaryTest(HaTestCluster cluster, DatabaseServer database) {
         super(cluster, database.url(), database.user());
