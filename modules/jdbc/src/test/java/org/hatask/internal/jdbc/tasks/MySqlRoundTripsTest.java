@@ -8,9 +8,12 @@ import static org.hatask.internal.jdbc.tasks.TaskStoreFixture.task;
 import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -25,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Counts the round trips of the task store on the wire, with the defaults of the driver. */
@@ -65,13 +70,43 @@ class MySqlRoundTripsTest {
                 () -> assertThat(store.succeed(List.of(claimAndRun()))).hasSize(1));
         long transactional = roundTrips(() -> {
             TaskRecord succeeded = claimAndRun();
-            transaction.executeWithoutResult(
-                    status -> assertThat(store.journal().currentTransaction().storeSuccess(succeeded))
-                            .isTrue());
+            transaction.executeWithoutResult(status -> {
+                JournalStore.TaskTransaction own = store.journal().currentTransaction();
+                assertThat(own.insertMarker(succeeded)).isTrue();
+                assertThat(own.storeSuccess(succeeded)).isTrue();
+                own.deleteMarker(succeeded);
+            });
         });
 
         assertThat(plain).isLessThanOrEqualTo(14);
-        assertThat(transactional).isLessThanOrEqualTo(22);
+        assertThat(transactional).isLessThanOrEqualTo(24);
+    }
+
+    @Test
+    void aMarkerFetchesALazyConnectionUnlessTheMethodCouldStillRouteIt() {
+        store.submit(List.of(task("mail").build(store)));
+        TaskRecord claimed = store.claim(request("w.1", ALL, 1)).getFirst();
+        AbstractRoutingDataSource router = new AbstractRoutingDataSource() {
+            @Override
+            protected String determineCurrentLookupKey() {
+                return "main";
+            }
+        };
+        router.setTargetDataSources(Map.of("main", pool));
+        router.afterPropertiesSet();
+
+        assertThat(insertsMarker(new LazyConnectionDataSourceProxy(pool), claimed))
+                .isTrue();
+        assertThat(insertsMarker(router, claimed)).isTrue();
+        assertThat(insertsMarker(new LazyConnectionDataSourceProxy(router), claimed))
+                .isFalse();
+    }
+
+    private Boolean insertsMarker(DataSource source, TaskRecord claimed) {
+        return new TransactionTemplate(new DataSourceTransactionManager(source)).execute(status -> {
+            status.setRollbackOnly();
+            return store.journal().currentTransaction().insertMarker(claimed);
+        });
     }
 
     @Test
