@@ -75,8 +75,8 @@ public interface HaTasks {
      * @param submissions results of {@link #prepare}, for any tasks; may be empty. If several have the same task name and idempotency
      *     key, only the first is stored
      * @return the stored task for each submission, in the same order
-     * @throws HaTaskRejectedException if an {@linkplain TaskSubmission#idempotencyKey idempotency key} belongs to another user, also within
-     *     the collection; or if the user or a value of a task differs from that of the current thread, and the task was prepared by another
+     * @throws HaTaskRejectedException if an {@linkplain TaskSubmission#idempotencyKey idempotency key} belongs to another user or tenant,
+     *     also within the collection; or if the user or a value of a task differs from that of the current thread, and the task was prepared by another
      *     thread, or was already submitted under another user or value
      * @throws TaskStoreException see {@link TaskSubmission#submit}
      */
