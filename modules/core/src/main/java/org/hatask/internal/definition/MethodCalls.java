@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
 import org.springframework.asm.Handle;
@@ -49,18 +50,20 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
     /** The inner classes that have been read for the calling method. */
     private final Set<String> readClasses;
 
-    private final boolean isInInnerClass;
+    /** The start of the name of the field that holds the enclosing instance; null outside an inner class. */
+    private final @Nullable String enclosingField;
+
     private final BitSet slotsWithThis = new BitSet();
     private int depth;
 
     private MethodCalls(
-            Class<?> type, String caller, Set<Call> calls, Set<String> readClasses, boolean isInInnerClass) {
+            Class<?> type, String caller, Set<Call> calls, Set<String> readClasses, @Nullable String enclosingField) {
         super(SpringAsmInfo.ASM_VERSION);
         this.type = type;
         this.caller = caller;
         this.calls = calls;
         this.readClasses = readClasses;
-        this.isInInnerClass = isInInnerClass;
+        this.enclosingField = enclosingField;
     }
 
     /**
@@ -71,7 +74,7 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
      */
     static Set<Call> in(Class<?> type) {
         Set<Call> calls = new LinkedHashSet<>();
-        read(type, Type.getInternalName(type), method -> new MethodCalls(type, method, calls, new HashSet<>(), false));
+        read(type, Type.getInternalName(type), method -> new MethodCalls(type, method, calls, new HashSet<>(), null));
         return calls;
     }
 
@@ -92,7 +95,7 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
 
     private void add(String owner, String signature, boolean onThis, boolean isVirtual) {
         // The continuation of a suspend function is an inner class that calls the function again.
-        if (!isInInnerClass || (onThis && !signature.equals(caller))) {
+        if (enclosingField == null || (onThis && !signature.equals(caller))) {
             calls.add(new Call(caller, owner, signature, onThis, isVirtual));
         }
     }
@@ -121,10 +124,13 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+        // Kotlin compiles this::method to a class that keeps the argument of its constructor in the field "receiver".
+        boolean bindsThis = descriptor.equals("(Ljava/lang/Object;)V") && slotsWithThis.get(depth - 1);
         boolean onThis = invoke(descriptor, opcode == INVOKESTATIC ? 0 : 1);
         add(owner, name + descriptor, onThis, opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE);
         if (name.equals("<init>") && owner.startsWith(Type.getInternalName(type) + "$") && readClasses.add(owner)) {
-            read(type, owner, method -> new MethodCalls(type, caller, calls, readClasses, true));
+            String field = bindsThis ? "receiver" : "this$";
+            read(type, owner, method -> new MethodCalls(type, caller, calls, readClasses, field));
         }
     }
 
@@ -148,7 +154,7 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitVarInsn(int opcode, int variable) {
-        slotsWithThis.set(depth, opcode == ALOAD && variable == 0 && !isInInnerClass);
+        slotsWithThis.set(depth, opcode == ALOAD && variable == 0 && enclosingField == null);
         visitInsn(opcode);
     }
 
@@ -157,10 +163,10 @@ final class MethodCalls extends MethodVisitor implements Opcodes {
         int size = Type.getType(descriptor).getSize();
         pop(opcode == GETFIELD || opcode == PUTFIELD ? 1 : 0);
         push(opcode == GETFIELD || opcode == GETSTATIC ? size : -size);
-        if (isInInnerClass
+        if (enclosingField != null
                 && opcode == GETFIELD
-                && name.startsWith("this$")
-                && descriptor.equals(Type.getDescriptor(type))) {
+                && name.startsWith(enclosingField)
+                && (name.equals("receiver") || descriptor.equals(Type.getDescriptor(type)))) {
             slotsWithThis.set(depth - 1);
         }
     }
