@@ -100,8 +100,8 @@ public interface HaTasks {
      * @param then the name of the durable task that runs when all children have finished; its parameter is a {@link BatchResult}
      * @return the id of the batch
      * @throws IllegalArgumentException if this node has no such task
-     * @throws IllegalStateException if the current thread already submits the children of a batch, or is in a writable transaction that
-     *     the task store cannot join
+     * @throws IllegalStateException if the current thread already submits the children of a batch
+     * @throws HaTaskRejectedException if the current thread is in a writable transaction that the task store cannot join
      * @throws HaException if the batch has no child, but a thread that {@code submissions} has started has submitted a durable task
      */
     String batch(String then, Runnable submissions);

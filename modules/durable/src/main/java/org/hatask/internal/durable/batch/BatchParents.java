@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.internal.definition.OwnLambdas;
@@ -19,6 +20,7 @@ import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.transaction.Transaction;
+import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.durable.worker.AttemptJournal;
 import org.hatask.internal.execute.Children;
 import org.hatask.internal.execute.Journal;
@@ -145,10 +147,13 @@ public final class BatchParents implements Children.Factory {
                     "HaTasks.batch(…) was called while batch " + enclosing.id() + " collects its children, and"
                             + " nothing is submitted. For a nested batch, submit a child that has @HaTask(then = …).");
         }
-        if (Transaction.isWriting() && !tasks.joinsTransaction()) {
-            throw new IllegalStateException("HaTasks.batch(…) submits nothing, because the task store cannot join the"
-                    + " current transaction, so a crash after the commit would lose the batch. In this transaction, submit a"
-                    + " durable task that has @HaTask(then = \"" + then + "\"), and let that task submit the children.");
+        if (Transaction.isWriting() && !tasks.joinsTransaction() && !TransactionScope.isAfterUnobservedCommit()) {
+            throw new HaTaskRejectedException(
+                    "HaTasks.batch(…) submits nothing, because the task store cannot join the open transaction, and a"
+                            + " crash after the commit would lose the batch. In this transaction, submit a durable task that"
+                            + " has @HaTask(then = \"" + then + "\"), and let that task submit the children.",
+                    then,
+                    null);
         }
         reportStrayTask();
         Batch.Parent parent = new Batch.Parent(null, 1, incarnation(), null, null, null);

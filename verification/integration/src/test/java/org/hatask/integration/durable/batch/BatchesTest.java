@@ -27,6 +27,7 @@ import org.hatask.BatchResult;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
 import org.hatask.DurableTask;
+import org.hatask.HaTaskRejectedException;
 import org.hatask.HaTasks;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
@@ -51,6 +52,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests batches on two nodes with default settings. */
@@ -651,15 +654,24 @@ class BatchesTest {
         TransactionTemplate own = transaction(TransactionDefinition.PROPAGATION_REQUIRED);
 
         assertThatThrownBy(() -> foreign.execute(_ -> tasks.batch("close", () -> submitParts(tasks, 91))))
-                .isInstanceOf(IllegalStateException.class)
+                .isInstanceOf(HaTaskRejectedException.class)
                 .hasMessageContainingAll("cannot join", "durable task");
         String joined = own.execute(_ -> foreign.execute(_ -> tasks.batch("close", () -> submitParts(tasks, 1))));
+        CompletableFuture<String> afterCommit = new CompletableFuture<>();
+        foreign.executeWithoutResult(
+                _ -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCommit() {
+                        afterCommit.complete(tasks.batch("close", () -> submitParts(tasks, 3)));
+                    }
+                }));
         foreign.setReadOnly(true);
         String readOnly = foreign.execute(_ -> tasks.batch("close", () -> submitParts(tasks, 2)));
 
         awaitState(joined, BatchState.SUCCEEDED);
         awaitState(readOnly, BatchState.SUCCEEDED);
-        assertThat(STARTED).containsExactlyInAnyOrder(1, 2);
+        awaitState(afterCommit.join(), BatchState.SUCCEEDED);
+        assertThat(STARTED).containsExactlyInAnyOrder(1, 2, 3);
     }
 
     @Test
