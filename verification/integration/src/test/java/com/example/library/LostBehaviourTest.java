@@ -36,13 +36,11 @@ import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
-import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.context.request.ServletWebRequest;
 import reactor.core.publisher.Mono;
@@ -75,20 +73,9 @@ class LostBehaviourTest {
             return CompletableFuture.completedFuture(null);
         }
 
-        public void lend() {}
-
         public void browse() {}
 
         public void show() {}
-
-        @Transactional(propagation = Propagation.REQUIRES_NEW)
-        public void audit() {}
-
-        @jakarta.transaction.Transactional(jakarta.transaction.Transactional.TxType.NOT_SUPPORTED)
-        public void ping() {}
-
-        @Transactional
-        public void renew() {}
 
         @HaTask(delivery = Delivery.DURABLE)
         public void remind() {}
@@ -179,33 +166,6 @@ class LostBehaviourTest {
     }
 
     @Test
-    void onlyADirectCallInsideAWritingTransactionIsReportedAsNotJoining(CapturedOutput output) {
-        var manager = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:lost-behaviour"));
-        org.hatask.internal.durable.transaction.Transaction.postProcessor()
-                .postProcessBeforeInitialization(manager, "manager");
-        TransactionTemplate writing = new TransactionTemplate(manager);
-        TransactionTemplate reading = new TransactionTemplate(manager);
-        reading.setReadOnly(true);
-
-        reading.executeWithoutResult(status -> desk.lend());
-        writing.executeWithoutResult(status -> {
-            desk.remind();
-            org.springframework.transaction.support.TransactionSynchronizationManager.registerSynchronization(
-                    new TransactionSynchronization() {
-                        @Override
-                        public void afterCommit() {
-                            desk.lend();
-                        }
-                    });
-        });
-        assertThat(output).doesNotContain("Task desk.lend is called inside", "Task desk.remind is called inside");
-
-        writing.executeWithoutResult(status -> desk.lend());
-        writing.executeWithoutResult(status -> desk.lend());
-        assertThat(output.toString()).containsOnlyOnce("Task desk.lend is called inside a writing transaction");
-    }
-
-    @Test
     void theFirstCallThatHoldsAConnectionIsReportedWithItsPool(CapturedOutput output) {
         try (HikariDataSource pool = pool()) {
             TransactionTemplate reading = new TransactionTemplate(new DataSourceTransactionManager(pool));
@@ -261,21 +221,6 @@ class LostBehaviourTest {
     }
 
     @Test
-    void aMethodThatNeverJoinsItsCallersTransactionIsNotReportedAsNotJoining(CapturedOutput output) {
-        var manager = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:lost-behaviour"));
-
-        new TransactionTemplate(manager).executeWithoutResult(status -> {
-            desk.audit();
-            desk.ping();
-            desk.renew();
-        });
-
-        assertThat(output)
-                .contains("Task desk.renew is called inside")
-                .doesNotContain("Task desk.audit is called inside", "Task desk.ping is called inside");
-    }
-
-    @Test
     void aCallInsideAWritingReactiveTransactionIsReported(CapturedOutput output) {
         TransactionTemplate readOnly = new TransactionTemplate();
         readOnly.setReadOnly(true);
@@ -287,7 +232,7 @@ class LostBehaviourTest {
         TransactionalOperator.create(new ReactiveTransactions())
                 .transactional(desk.reserve())
                 .block();
-        assertThat(output).contains("Task desk.reserve is called inside a writing transaction");
+        assertThat(output).contains("Task desk.reserve is called inside a writable reactive transaction");
     }
 
     @Test

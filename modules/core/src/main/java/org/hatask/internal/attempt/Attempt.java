@@ -1,6 +1,7 @@
 package org.hatask.internal.attempt;
 
 import java.time.Duration;
+import java.util.Set;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.text.Durations;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param trace the trace to which the attempt belongs
  * @param depth how many tasks enclose the call; see {@code Nesting}
  * @param keys the keys that determine the order of a direct call
+ * @param callerTransactions the names of the transaction managers whose writable transactions enclose a direct call
  * @param slotListener receives the reports for a caller that counts the slots of the node; otherwise null
  */
 public record Attempt(
@@ -38,6 +40,7 @@ public record Attempt(
         Trace trace,
         int depth,
         CallKeys keys,
+        Set<String> callerTransactions,
         @Nullable SlotListener slotListener) {
 
     /** Creates an attempt of a direct call without a group, a caller context or a trace. */
@@ -56,6 +59,7 @@ public record Attempt(
                 Trace.NONE,
                 0,
                 CallKeys.NONE,
+                Set.of(),
                 null);
     }
 
@@ -86,6 +90,7 @@ public record Attempt(
                 trace,
                 0,
                 CallKeys.NONE,
+                Set.of(),
                 null);
     }
 
@@ -110,6 +115,7 @@ public record Attempt(
                 newTrace,
                 depth,
                 keys,
+                callerTransactions,
                 listener);
     }
 

@@ -1,6 +1,7 @@
 package org.hatask.internal.dispatch;
 
 import java.time.Duration;
+import java.util.Set;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param localOnly whether only this node may execute the call
  * @param key the argument that selects the node or the partition, as text, or null if the task has no key
  * @param keys the keys that determine the order of the call
+ * @param callerTransactions see {@link Attempt#callerTransactions}
  * @param depth how many tasks enclose the call
  * @param callerThread the id of the thread that has made the call
  * @param callerRemaining the remaining time of the calling task when it made the call, or null if the caller is not a task
@@ -33,6 +35,7 @@ record Call(
         boolean localOnly,
         @Nullable String key,
         CallKeys keys,
+        Set<String> callerTransactions,
         int depth,
         long callerThread,
         @Nullable Duration callerRemaining,
@@ -71,6 +74,7 @@ record Call(
                 Trace.NONE,
                 depth,
                 keys,
+                callerTransactions,
                 null);
     }
 

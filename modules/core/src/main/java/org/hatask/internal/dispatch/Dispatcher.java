@@ -38,6 +38,7 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Callbacks;
+import org.hatask.internal.execute.CallerTransactions;
 import org.hatask.internal.execute.ContextFuture;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.OpenCalls;
@@ -104,6 +105,8 @@ public final class Dispatcher implements AutoCloseable {
             String taskId,
             ValueCopier.ArgumentSnapshot arguments,
             String context,
+            Set<String> transactions,
+            @Nullable TaskContext callingTask,
             int depth,
             CallMemory.Reservation memory)
             implements ArgumentSource {
@@ -170,13 +173,15 @@ public final class Dispatcher implements AutoCloseable {
     /**
      * Executes the task on a suitable node, and returns the result.
      *
+     * @param transactions see {@link Attempt#callerTransactions}
      * @throws Throwable the exception of the task's method, or an {@link org.hatask.HaException}
      */
-    public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) throws Throwable {
+    public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments, Set<String> transactions)
+            throws Throwable {
         Runnable finished = register();
         Input input = null;
         try {
-            input = capture(task, arguments);
+            input = capture(task, arguments, transactions);
             TaskCallState state = stateOf(task);
             if (task.placement().role() == Role.ALL) {
                 callAll(task, state, arguments, input);
@@ -198,7 +203,7 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /** Waits for memory if necessary, and copies the caller's values. The caller must close the reservation. */
-    private Input capture(TaskDefinition task, @Nullable Object[] arguments) {
+    private Input capture(TaskDefinition task, @Nullable Object[] arguments, Set<String> transactions) {
         int depth = checkedDepth(task);
         String taskId = idPrefix + ids.next();
         CallMemory.Reservation reservation = memory.reserve(task, taskId, depth);
@@ -206,7 +211,8 @@ public final class Dispatcher implements AutoCloseable {
             ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
             String context = executor.callerContext().capture(task.name());
             reservation.resize(snapshot.size() + context.length());
-            return new Input(taskId, snapshot, context, depth, reservation);
+            TaskContext callingTask = transactions.isEmpty() ? null : TaskContext.find().orElse(null);
+            return new Input(taskId, snapshot, context, transactions, callingTask, depth, reservation);
         } catch (Throwable e) {
             reservation.close();
             throw e;
@@ -312,7 +318,7 @@ public final class Dispatcher implements AutoCloseable {
             switch (execution.next()) {
                 case Action.NodeRequest request -> {
                     CompletableFuture<Outcome> pending = start(request, input, new CompletableFuture<>());
-                    execution.onOutcome(request.node(), normalize(request, await(request.attempt(), pending)));
+                    execution.onOutcome(request.node(), normalize(request, input, await(request.attempt(), pending)));
                 }
                 case Action.Wait wait -> {
                     input.memory().onWait();
@@ -349,11 +355,13 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /** Converts an outcome to the form that the caller sees, which is the same for local and remote attempts. */
-    private Outcome normalize(Action.NodeRequest request, Outcome outcome) {
-        if (!isSelf(request.node())) {
-            return outcome.decode();
-        }
-        Attempt attempt = request.attempt();
+    private Outcome normalize(Action.NodeRequest request, Input input, Outcome outcome) {
+        Outcome normal = isSelf(request.node()) ? copyLocal(request.attempt(), outcome) : outcome.decode();
+        CallerTransactions.onNestedOutcome(input.callingTask(), normal);
+        return normal;
+    }
+
+    private Outcome copyLocal(Attempt attempt, Outcome outcome) {
         boolean timedOut = outcome instanceof Outcome.Unknown unknown
                 && unknown.timedOut()
                 && System.nanoTime() - attempt.deadlineNanos() >= 0;
@@ -424,12 +432,13 @@ public final class Dispatcher implements AutoCloseable {
      * attempt. Completing the future only withdraws an attempt that still waits for a slot. A running attempt keeps its slot, and its
      * timeout still counts against its node.
      */
-    public CompletableFuture<@Nullable Object> callAsync(TaskDefinition task, @Nullable Object[] arguments) {
+    public CompletableFuture<@Nullable Object> callAsync(
+            TaskDefinition task, @Nullable Object[] arguments, Set<String> transactions) {
         Runnable finished = register();
         Input input = null;
         AsyncCall call;
         try {
-            input = capture(task, arguments);
+            input = capture(task, arguments, transactions);
             TaskCallState state = stateOf(task);
             call = new AsyncCall(task, state, input, newExecution(task, state, arguments, input));
         } catch (Throwable e) {
@@ -605,7 +614,7 @@ public final class Dispatcher implements AutoCloseable {
         private boolean awaitOutcome(Action.NodeRequest request, CompletableFuture<Outcome> pending) {
             Outcome known = pending.state() == Future.State.SUCCESS ? pending.resultNow() : null;
             if (known != null && !(known instanceof Outcome.Undecoded)) {
-                execution.onOutcome(request.node(), normalize(request, known));
+                execution.onOutcome(request.node(), normalize(request, input, known));
                 return true;
             }
             pendingOutcome = pending;
@@ -624,7 +633,7 @@ public final class Dispatcher implements AutoCloseable {
             pending.cancel(true);
             try {
                 if (outcome != null) {
-                    execution.onOutcome(request.node(), normalize(request, outcome));
+                    execution.onOutcome(request.node(), normalize(request, input, outcome));
                 } else if (!isUnwanted()) {
                     execution.abandon();
                     result.completeExceptionally(FutureFailures.wrap(Objects.requireNonNull(error)));
@@ -659,6 +668,7 @@ public final class Dispatcher implements AutoCloseable {
                 localOnly,
                 task.placement().balance().key(arguments),
                 Nesting.keysOfNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),
+                input.transactions(),
                 input.depth(),
                 Thread.currentThread().threadId(),
                 callerRemaining,

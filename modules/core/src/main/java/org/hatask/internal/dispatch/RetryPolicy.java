@@ -11,6 +11,7 @@ import org.hatask.SnoozeException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.definition.RetrySettings;
 import org.hatask.internal.execute.LostChildrenException;
+import org.hatask.internal.execute.SeparateCommitException;
 import org.hatask.internal.health.DatabaseOutages;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -104,6 +105,7 @@ public final class RetryPolicy {
         if (failed.followsCommit()
                 || isRejection(failed)
                 || failed.isCausedBy(SnoozeException.class)
+                || failed.isCausedBy(SeparateCommitException.class)
                 || failed.isCausedBy(LostChildrenException.class)) {
             return false;
         }

@@ -210,7 +210,8 @@ final class MethodCaller {
     }
 
     private void finish(RunningAttempt runningAttempt, long startNanos, MethodResult returned) {
-        Throwable error = RerunError.unwrap(returned.error());
+        Throwable refusal = runningAttempt.refusal();
+        Throwable error = refusal != null ? refusal : RerunError.unwrap(returned.error());
         Outcome original = outcome(runningAttempt, returned.stop(), returned.result(), error);
         long now = nanoTime.getAsLong();
         long took = now - startNanos;

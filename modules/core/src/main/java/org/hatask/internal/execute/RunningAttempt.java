@@ -55,6 +55,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private @Nullable Runnable releaseSlot;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     private volatile @Nullable Throwable engineError;
+    private volatile @Nullable SeparateCommitException refusal;
     private volatile @Nullable Children children;
     private volatile boolean failedMasterCheck;
     private volatile boolean onCallerThread;
@@ -295,6 +296,16 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Sets the action that may {@linkplain StopState#stopEarly stop} the attempt before a new step. */
     void onBetweenSteps(Runnable action) {
         betweenSteps = action;
+    }
+
+    /** Replaces the result or the exception of the method. See {@link CallerTransactions}. */
+    void failWith(SeparateCommitException failure) {
+        refusal = failure;
+    }
+
+    @Nullable
+    SeparateCommitException refusal() {
+        return refusal;
     }
 
     /** Records that the method's transaction may have committed although its future was not complete. */

@@ -61,6 +61,7 @@ public final class StopGuard {
      * release its permit after an {@link Error}.
      */
     public void requireNotStopped() {
+        requireNoRefusal();
         if (attempt.isCancelled()) {
             failedAfterStop = true;
             attempt.stopState().restoreInterrupt();
@@ -73,8 +74,16 @@ public final class StopGuard {
 
     /** Throws if a fallback has replaced the exception of the stopped method, so that no advice commits or caches its result. */
     void requireNoHiddenStop() {
+        requireNoRefusal();
         if (failedAfterStop) {
             throw new CancellationException(message());
+        }
+    }
+
+    private void requireNoRefusal() {
+        SeparateCommitException refusal = attempt.refusal();
+        if (refusal != null) {
+            throw refusal;
         }
     }
 

@@ -6,6 +6,7 @@ import java.util.Map;
 import org.hatask.SnoozeException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.SeparateCommitException;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
@@ -112,9 +113,11 @@ public final class FailureStreak {
         return hasHung(timeout, outcome, tookNanos, now) ? describeTimeouts(timeout) : null;
     }
 
-    /** Returns false for a snooze, and for the rejection of a user or an argument. */
+    /** Returns false for a snooze, and for the rejection of a user, an argument or a caller's transaction. */
     public static boolean isEvidence(Outcome.Failed failed) {
-        return failed.rejectionTypes().isEmpty() && !failed.isCausedBy(SnoozeException.class);
+        return failed.rejectionTypes().isEmpty()
+                && !failed.isCausedBy(SnoozeException.class)
+                && !failed.isCausedBy(SeparateCommitException.class);
     }
 
     /** Omits the message, because it may contain the application's data, which must not reach the coordination store. */

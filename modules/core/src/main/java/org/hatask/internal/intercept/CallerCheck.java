@@ -1,5 +1,6 @@
 package org.hatask.internal.intercept;
 
+import java.util.Set;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import reactor.util.context.ContextView;
@@ -12,6 +13,11 @@ public interface CallerCheck {
 
     /** Checks the state of the current thread, which is about to call the task. An exception refuses the call. */
     void beforeCall(TaskDefinition task);
+
+    /** Returns the {@link org.hatask.internal.attempt.Attempt#callerTransactions} of a direct call that the current thread makes now. */
+    default Set<String> callerTransactions(TaskDefinition task) {
+        return Set.of();
+    }
 
     /**
      * Runs on the same thread after the call has returned or thrown, unless the task is durable. Also runs,

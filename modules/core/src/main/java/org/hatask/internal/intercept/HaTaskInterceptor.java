@@ -238,10 +238,10 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         Object result = null;
         boolean returned = false;
         try {
-            beforeCall(task, services);
+            Set<String> transactions = beforeCall(task, services);
             result = task.signature().async()
-                    ? services.dispatcher().callAsync(task, arguments(task, invocation))
-                    : services.dispatcher().call(task, arguments(task, invocation));
+                    ? services.dispatcher().callAsync(task, arguments(task, invocation), transactions)
+                    : services.dispatcher().call(task, arguments(task, invocation), transactions);
             returned = true;
             return result;
         } finally {
@@ -251,10 +251,14 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         }
     }
 
-    private static void beforeCall(TaskDefinition task, Services services) {
+    /** Runs the checks, and returns the transactions that one of them has found. */
+    private static Set<String> beforeCall(TaskDefinition task, Services services) {
+        Set<String> transactions = Set.of();
         for (CallerCheck check : services.checks()) {
             check.beforeCall(task);
+            transactions = transactions.isEmpty() && !task.isDurable() ? check.callerTransactions(task) : transactions;
         }
+        return transactions;
     }
 
     private static HaTaskRejectedException blockingCallError(TaskDefinition task) {

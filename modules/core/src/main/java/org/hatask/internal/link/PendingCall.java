@@ -31,6 +31,9 @@ final class PendingCall {
     /** The header with {@link CallKeys#enclosing}. */
     static final String ENCLOSING_KEYS = "ha-enclosing-keys";
 
+    /** The header with {@link Attempt#callerTransactions}, separated by commas. */
+    static final String TRANSACTIONS = "ha-transactions";
+
     /** The header of a call whose caller has a {@link Attempt#slotListener}. Its value has no meaning. */
     static final String REPORT_SLOT = "ha-report-slot";
 
@@ -121,6 +124,9 @@ final class PendingCall {
         }
         if (!keys.enclosing().isEmpty()) {
             headers.put(ENCLOSING_KEYS, keys.enclosing());
+        }
+        if (!attempt.callerTransactions().isEmpty()) {
+            headers.put(TRANSACTIONS, String.join(",", attempt.callerTransactions()));
         }
         if (attempt.slotListener() != null) {
             headers.put(REPORT_SLOT, "1");

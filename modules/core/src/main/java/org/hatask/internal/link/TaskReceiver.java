@@ -27,6 +27,7 @@ import org.hatask.internal.link.protocol.Handshake.PeerId;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.StringUtils;
 
 /**
  * Validates the calls of other nodes and submits them to the executor. A call must match a registered task by name and signature. The
@@ -94,6 +95,7 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
         long deadline =
                 System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(call.remainingMillis(), MAX_TIMEOUT_MILLIS));
         CallBody body = CallBody.decode(call.arguments());
+        String transactions = call.headers().get(PendingCall.TRANSACTIONS);
         Attempt attempt = new Attempt(
                 task,
                 call.taskId(),
@@ -112,6 +114,7 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
                 new CallKeys(
                         call.headers().getOrDefault(PendingCall.KEY, ""),
                         call.headers().getOrDefault(PendingCall.ENCLOSING_KEYS, "")),
+                transactions == null ? Set.of() : StringUtils.commaDelimitedListToSet(transactions),
                 call.headers().containsKey(PendingCall.REPORT_SLOT) ? slotListener : null);
         CompletableFuture<Outcome> running = new CompletableFuture<>();
         // Attached before the start. Otherwise the link's thread would serialize the result of a fast task.

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -189,12 +190,12 @@ class CallMemoryTest {
     }
 
     private CompletableFuture<Object> call(TaskDefinition task, Object value) {
-        return dispatcher.callAsync(task, new Object[] {value});
+        return dispatcher.callAsync(task, new Object[] {value}, Set.of());
     }
 
     private Object callBlocking(TaskDefinition task, Object value) {
         try {
-            return dispatcher.call(task, new Object[] {value});
+            return dispatcher.call(task, new Object[] {value}, Set.of());
         } catch (Throwable e) {
             throw new CompletionException(e);
         }

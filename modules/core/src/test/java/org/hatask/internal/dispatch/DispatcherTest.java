@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -152,11 +153,11 @@ class DispatcherTest {
     }
 
     private Object call() throws Throwable {
-        return dispatcher.call(task("quote"), new Object[0]);
+        return dispatcher.call(task("quote"), new Object[0], Set.of());
     }
 
     private CompletableFuture<Object> callLater() {
-        return dispatcher.callAsync(task("later"), new Object[0]);
+        return dispatcher.callAsync(task("later"), new Object[0], Set.of());
     }
 
     private static TaskDefinition task(String method) {
@@ -169,7 +170,7 @@ class DispatcherTest {
         answer.complete(new Outcome.Succeeded(null));
         fitness.unhealthy.add("n2");
         CompletableFuture<Void> call = CompletableFuture.runAsync(
-                () -> assertThatNoException().isThrownBy(() -> dispatcher.call(task("evict"), new Object[0])));
+                () -> assertThatNoException().isThrownBy(() -> dispatcher.call(task("evict"), new Object[0], Set.of())));
         await().until(() -> !recorder.events.isEmpty());
 
         cluster.setMembers(List.of(self, node("n2"), node("n3")), OperatorCommands.NONE);
@@ -187,7 +188,7 @@ class DispatcherTest {
         answer.complete(new Outcome.Succeeded(null));
         for (int i = 0; i < 3; i++) {
             call();
-            dispatcher.call(task("evict"), new Object[0]);
+            dispatcher.call(task("evict"), new Object[0], Set.of());
         }
 
         String prefix = self.incarnation() + "-";
@@ -220,7 +221,7 @@ class DispatcherTest {
         cluster.setMembers(List.of(self, node("n2").withLinks(NodeLinks.NONE)), OperatorCommands.NONE);
 
         assertThatExceptionOfType(AllNodesException.class)
-                .isThrownBy(() -> dispatcher.call(task("evict"), new Object[0]))
+                .isThrownBy(() -> dispatcher.call(task("evict"), new Object[0], Set.of()))
                 .withMessageContainingAll("succeeded on [n1]", "n2 accepts no links");
     }
 
@@ -231,7 +232,7 @@ class DispatcherTest {
         answer.complete(Outcome.Failed.of(thrown));
 
         assertThatExceptionOfType(AllNodesException.class)
-                .isThrownBy(() -> dispatcher.call(task("evict"), new Object[0]))
+                .isThrownBy(() -> dispatcher.call(task("evict"), new Object[0], Set.of()))
                 .withMessageEndingWith("n2: " + thrown)
                 .satisfies(error -> assertThat(error.failures()).isEqualTo(Map.of("n2", thrown)));
     }

@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.HaTask;
 import org.hatask.Limit;
@@ -174,6 +175,7 @@ abstract class ExecutionFixture {
                 onlyHere,
                 null,
                 CallKeys.NONE,
+                Set.of(),
                 depth,
                 1,
                 callerRemaining,

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.hatask.internal.attempt.Attempt;
@@ -77,6 +78,7 @@ public final class SimulatedDispatcher {
                 false,
                 null,
                 CallKeys.NONE,
+                Set.of(),
                 0,
                 calls,
                 null,

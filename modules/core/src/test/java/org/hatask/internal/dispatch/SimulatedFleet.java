@@ -457,6 +457,7 @@ final class SimulatedFleet extends SimulatedClock {
                     false,
                     null,
                     CallKeys.NONE,
+                    Set.of(),
                     depth,
                     thread,
                     remainingTime,

@@ -123,6 +123,7 @@ class DrainsTest {
                 Trace.NONE,
                 depth,
                 CallKeys.NONE,
+                Set.of(),
                 null);
         RunningAttempt entry = new RunningAttempt(
                 attempt, () -> new Object[0], () -> 7, this::nanos, definition.isDurable() ? journal : null, nanos());

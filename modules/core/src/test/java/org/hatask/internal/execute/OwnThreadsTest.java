@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -150,6 +151,7 @@ class OwnThreadsTest {
                 Trace.NONE,
                 depth,
                 new CallKeys(id, ""),
+                Set.of(),
                 null);
     }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -210,6 +211,7 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
                 Trace.NONE,
                 TaskPools.MAX_SHALLOW_DEPTH + 1,
                 CallKeys.NONE,
+                Set.of(),
                 null);
     }
 

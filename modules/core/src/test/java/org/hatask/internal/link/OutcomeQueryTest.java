@@ -108,7 +108,7 @@ class OutcomeQueryTest {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return dispatcher.call(TestTasks.ECHO, new Object[] {argument});
+                        return dispatcher.call(TestTasks.ECHO, new Object[] {argument}, Set.of());
                     } catch (RuntimeException e) {
                         throw e;
                     } catch (Throwable e) {
@@ -119,7 +119,7 @@ class OutcomeQueryTest {
     }
 
     private CompletableFuture<Object> callAsync(String argument) {
-        return dispatcher.callAsync(TestTasks.ECHO, new Object[] {argument});
+        return dispatcher.callAsync(TestTasks.ECHO, new Object[] {argument}, Set.of());
     }
 
     private void awaitExecuted(int times) {

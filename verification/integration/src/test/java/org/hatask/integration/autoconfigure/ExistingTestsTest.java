@@ -196,13 +196,14 @@ class ExistingTestsTest {
                     .build()
                     .perform(get("/add"))
                     .andExpect(content().string("total 8"));
-            assertThat(output).doesNotContain("inside a writing transaction", "holds a connection");
+            assertThat(output).doesNotContain("holds a connection");
         }
 
         @Test
         void aCallIsRefusedOnlyIfProductionWouldRefuseIt(@Autowired Shop shop, @Autowired Deliveries deliveries) {
             assertThat(shop.reading(() -> stock.add(1))).isEqualTo(6);
-            assertThat(shop.writing(deliveries::receive)).isEqualTo(7);
+            assertThat(deliveries.receive()).isEqualTo(7);
+            assertThatThrownBy(() -> shop.writing(deliveries::receive)).isInstanceOf(HaTaskRejectedException.class);
             assertThatThrownBy(() -> shop.writing(() -> stock.add(1))).isInstanceOf(HaTaskRejectedException.class);
         }
 

@@ -5,14 +5,11 @@ import static org.springframework.transaction.TransactionDefinition.PROPAGATION_
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_SUPPORTS;
 
-import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Nesting;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -42,9 +39,6 @@ final class JoinRule {
 
     private final ListableBeanFactory beans;
     private final Map<String, Optional<TransactionManager>> managersByTask = new ConcurrentHashMap<>();
-
-    /** The depth of the task calls that each running transactional method makes itself. Used only in the transaction of a test. */
-    private final Map<Object, Integer> depthsByMethod = Collections.synchronizedMap(new WeakHashMap<>());
 
     JoinRule(ListableBeanFactory beans) {
         this.beans = beans;
@@ -81,19 +75,13 @@ final class JoinRule {
     /** Examines the innermost transactional method of the calling thread, because production lacks the test's own transaction. */
     boolean wouldJoinWithoutTest(TaskDefinition task) {
         RunningMethod caller = Advice.innermostMethod();
-        if (caller == null) {
-            return false;
-        }
-        // Here a task runs on its caller's thread. In production, its own calls are outside of that caller's
-        // transaction.
-        int depth = Nesting.depthOfNextCall();
-        return depthsByMethod.computeIfAbsent(caller.identity(), first -> depth) == depth
+        return caller != null
                 && !caller.attribute().isReadOnly()
                 && caller.attribute().getPropagationBehavior() != PROPAGATION_SUPPORTS
                 && resourceOf(caller.manager()).equals(resourceOf(joiningManager(task)));
     }
 
-    private static Optional<Object> resourceOf(@Nullable TransactionManager manager) {
+    static Optional<Object> resourceOf(@Nullable TransactionManager manager) {
         return Optional.ofNullable(
                 manager instanceof ResourceTransactionManager resources ? resources.getResourceFactory() : manager);
     }
@@ -114,7 +102,7 @@ final class JoinRule {
         return manager.orElse(null);
     }
 
-    private record RunningMethod(Object identity, TransactionAttribute attribute, TransactionManager manager) {}
+    private record RunningMethod(TransactionAttribute attribute, TransactionManager manager) {}
 
     /** Reads the state of Spring's advice, which Spring exposes only to subclasses. */
     private static final class Advice extends TransactionAspectSupport {
@@ -124,7 +112,7 @@ final class JoinRule {
             TransactionAttribute attribute = method == null ? null : method.getTransactionAttribute();
             return method == null || attribute == null
                     ? null
-                    : new RunningMethod(method, attribute, method.getTransactionManager());
+                    : new RunningMethod(attribute, method.getTransactionManager());
         }
     }
 }

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.transaction;
 
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -76,6 +77,11 @@ public final class Transaction {
     /** Returns whether the Reactor context has a reactive transaction that is not read-only. */
     public static boolean isWriting(ContextView context) {
         return SPRING_TX_PRESENT && TransactionScope.isWriting(context);
+    }
+
+    /** Returns the names of the transaction managers whose writable transactions a method on the calling thread would join. */
+    static Set<String> writingManagers() {
+        return SPRING_TX_PRESENT ? TransactionScope.writingManagers() : Set.of();
     }
 
     /** Returns a data source of which the calling thread holds a connection, or null. */

@@ -3,12 +3,16 @@ package org.hatask.internal.durable.transaction;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.CallerTransactions;
 import org.hatask.internal.intercept.CallerCheck;
 import org.hatask.internal.proxy.TestSupport;
 import org.slf4j.Logger;
@@ -23,14 +27,16 @@ import org.springframework.util.function.SingletonSupplier;
 import reactor.util.context.ContextView;
 
 /**
- * Refuses a direct call whose {@code @Transactional} {@linkplain JoinRule would have joined} the caller's writing transaction. Warns once
- * per task of other direct calls in such a transaction, and of a caller that holds a database connection. Thread-safe.
+ * Refuses a direct call whose {@code @Transactional} {@linkplain JoinRule would have joined} the caller's writing transaction. Other
+ * direct calls carry the names of their enclosing transactions, for {@link TransactionObserver}. Warns once per task of a call in a reactive
+ * transaction, and of a caller that holds a database connection. Thread-safe.
  */
 public final class TransactionCheck implements CallerCheck {
 
     private static final Logger log = LoggerFactory.getLogger(TransactionCheck.class);
 
     private final TestSupport tests;
+    private final Map<String, Boolean> suspendingTasks = new ConcurrentHashMap<>();
     private final Set<String> checkedTasks = ConcurrentHashMap.newKeySet();
     private final Set<String> tasksCalledWithConnection = ConcurrentHashMap.newKeySet();
 
@@ -53,7 +59,6 @@ public final class TransactionCheck implements CallerCheck {
         }
         if (Transaction.isWriting()) {
             refuseIf(rule.get().wouldJoin(task), task);
-            reportTransaction(task);
         }
         try {
             checkConnection(task);
@@ -64,10 +69,21 @@ public final class TransactionCheck implements CallerCheck {
     }
 
     @Override
+    public Set<String> callerTransactions(TaskDefinition task) {
+        Set<String> inherited = CallerTransactions.ofCurrentTask();
+        Set<String> own = Transaction.writingManagers();
+        // In the transaction of a test, the task runs on this thread and joins that transaction.
+        if ((inherited.isEmpty() && own.isEmpty()) || tests.isInTestTransaction() || commitsSeparately(task)) {
+            return Set.of();
+        }
+        return Stream.concat(inherited.stream(), own.stream()).collect(Collectors.toUnmodifiableSet());
+    }
+
+    @Override
     public void beforeSubscription(TaskDefinition task, ContextView context) {
         if (!task.isDurable() && Transaction.isWriting(context)) {
             refuseIf(rule.get().wouldJoin(task, context), task);
-            reportTransaction(task);
+            reportReactiveTransaction(task);
         }
     }
 
@@ -85,14 +101,18 @@ public final class TransactionCheck implements CallerCheck {
         }
     }
 
-    private void reportTransaction(TaskDefinition task) {
-        if (checkedTasks.add(task.name())
-                && !suspendsTransaction(task.signature().method())) {
+    private boolean commitsSeparately(TaskDefinition task) {
+        return suspendingTasks.computeIfAbsent(
+                task.name(), _ -> suspendsTransaction(task.signature().method()));
+    }
+
+    /** The begin of a reactive transaction cannot be refused, because it runs on any thread, without the context of the task. */
+    private void reportReactiveTransaction(TaskDefinition task) {
+        if (!commitsSeparately(task) && checkedTasks.add(task.name())) {
             log.warn(
-                    "Task {} is called inside a writing transaction, but does not join that transaction. The task does"
-                            + " not see uncommitted data, waits for rows that the caller has locked, and is not rolled back with"
-                            + " the caller; changes to the entities that it returns are not saved. Call the task outside the"
-                            + " transaction, move @HaTask to the method that starts the transaction, or use delivery = DURABLE",
+                    "Task {} is called inside a writable reactive transaction, which a task cannot join. Its changes stay if the"
+                            + " caller rolls back. Call the task outside the transaction, move @HaTask to the method that"
+                            + " starts the transaction, or use delivery = DURABLE",
                     task);
         }
     }

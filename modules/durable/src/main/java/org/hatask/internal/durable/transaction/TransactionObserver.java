@@ -1,7 +1,12 @@
 package org.hatask.internal.durable.transaction;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.internal.execute.CallerTransactions;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.TransactionExecution;
@@ -15,26 +20,39 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * first submission may come from an after-commit callback, where Spring does not reveal that the commit has happened. Thread-safe.
  *
  * <p>The scope records whether the transaction has committed, so that no task is written on the connection of a completed transaction.
+ *
+ * <p>Also refuses a writable transaction in a task whose caller has one. Without HA Task, both would have been one transaction.
  */
 final class TransactionObserver implements TransactionExecutionListener {
 
-    private static final TransactionObserver INSTANCE = new TransactionObserver();
+    /** The name of the manager's bean, encoded so that it fits into a header of a call. */
+    private final String name;
+
+    /** The observed managers of the application, by that name. */
+    private final Map<String, AbstractPlatformTransactionManager> managers;
 
     /** The keys of the resources that enclosing transactions have bound. Set only while a transaction starts. */
     private final ThreadLocal<List<Object>> boundBefore = new ThreadLocal<>();
 
-    private TransactionObserver() {}
+    private TransactionObserver(String name, Map<String, AbstractPlatformTransactionManager> managers) {
+        this.name = name;
+        this.managers = managers;
+    }
 
     static BeanPostProcessor postProcessor() {
+        Map<String, AbstractPlatformTransactionManager> managers = new ConcurrentHashMap<>();
         return new BeanPostProcessor() {
             @Override
-            public Object postProcessBeforeInitialization(Object bean, String name) {
+            public Object postProcessBeforeInitialization(Object bean, String beanName) {
                 if (bean instanceof AbstractPlatformTransactionManager manager
-                        && !manager.getTransactionExecutionListeners().contains(INSTANCE)) {
+                        && manager.getTransactionExecutionListeners().stream()
+                                .noneMatch(TransactionObserver.class::isInstance)) {
+                    String name = URLEncoder.encode(beanName, StandardCharsets.UTF_8);
+                    managers.put(name, manager);
                     // The application may have set an immutable list.
                     List<TransactionExecutionListener> listeners =
                             new ArrayList<>(manager.getTransactionExecutionListeners());
-                    listeners.add(INSTANCE);
+                    listeners.add(new TransactionObserver(name, managers));
                     manager.setTransactionExecutionListeners(listeners);
                 }
                 return bean;
@@ -44,6 +62,14 @@ final class TransactionObserver implements TransactionExecutionListener {
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
+        if (transaction.isNewTransaction() && !transaction.isReadOnly()) {
+            for (String enclosing : CallerTransactions.ofCurrentTask()) {
+                // Two managers of one data source join each other's transactions.
+                if (JoinRule.resourceOf(managers.get(enclosing)).equals(JoinRule.resourceOf(managers.get(name)))) {
+                    throw CallerTransactions.refuse(enclosing);
+                }
+            }
+        }
         boundBefore.set(boundResources());
     }
 
@@ -54,7 +80,7 @@ final class TransactionObserver implements TransactionExecutionListener {
         if (failure == null && enclosing != null && transaction.isNewTransaction()) {
             List<Object> ownResources = boundResources();
             ownResources.removeAll(enclosing);
-            TransactionScope.begin(ownResources);
+            TransactionScope.begin(ownResources, transaction.isReadOnly() ? null : name);
             TransactionTimeout.apply(ownResources);
         } else if (failure instanceof Exception exception) {
             AttemptTransactions.afterFailedBegin(exception);

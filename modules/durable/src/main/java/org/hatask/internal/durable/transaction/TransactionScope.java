@@ -3,6 +3,8 @@ package org.hatask.internal.durable.transaction;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -15,6 +17,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -78,6 +81,9 @@ public final class TransactionScope implements TransactionSynchronization {
     /** The resources with these keys. An inner transaction may bind another resource with the same key. */
     private final List<@Nullable Object> resources = new ArrayList<>();
 
+    /** The name of the transaction manager; null if the transaction is read-only, or its start was not observed. */
+    private final @Nullable String writingManager;
+
     private final List<Consumer<Completion>> actions = new ArrayList<>();
 
     /**
@@ -115,7 +121,8 @@ public final class TransactionScope implements TransactionSynchronization {
     /** The first exception that an action has thrown. {@link FailureReport} throws it to the caller of the commit. */
     private @Nullable RuntimeException failureAfterCommit;
 
-    private TransactionScope(@Nullable List<Object> resourceKeys) {
+    private TransactionScope(@Nullable List<Object> resourceKeys, @Nullable String writingManager) {
+        this.writingManager = writingManager;
         this.resourceKeys = resourceKeys;
         if (resourceKeys != null) {
             resourceKeys.forEach(key -> resources.add(TransactionSynchronizationManager.getResource(key)));
@@ -123,9 +130,9 @@ public final class TransactionScope implements TransactionSynchronization {
     }
 
     /** Creates the scope of a transaction that has just started and has bound the resources with these keys. */
-    static void begin(List<Object> resources) {
+    static void begin(List<Object> resources, @Nullable String writingManager) {
         if (TransactionSynchronizationManager.isSynchronizationActive() && current() == null) {
-            TransactionSynchronizationManager.registerSynchronization(new TransactionScope(resources));
+            TransactionSynchronizationManager.registerSynchronization(new TransactionScope(resources, writingManager));
         }
     }
 
@@ -143,7 +150,7 @@ public final class TransactionScope implements TransactionSynchronization {
     private static TransactionScope currentOrNew() {
         TransactionScope scope = current();
         if (scope == null) {
-            scope = new TransactionScope(null);
+            scope = new TransactionScope(null, null);
             TransactionSynchronizationManager.registerSynchronization(scope);
         }
         return scope;
@@ -170,6 +177,22 @@ public final class TransactionScope implements TransactionSynchronization {
 
     static boolean isWriting() {
         return isOpen() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+    }
+
+    /** Implements {@link Transaction#writingManagers}. An inner transaction of another manager suspends a scope, but not its resources. */
+    static Set<String> writingManagers() {
+        if (!TransactionSynchronizationManager.isSynchronizationActive() || isIgnored()) {
+            return Set.of();
+        }
+        Collection<Object> bound =
+                TransactionSynchronizationManager.getResourceMap().values();
+        Stream<TransactionScope> enclosing = Stream.ofNullable(SUSPENDED.get())
+                .flatMap(Deque::stream)
+                .filter(scope -> !Collections.disjoint(scope.resources, bound));
+        return Stream.concat(Stream.ofNullable(current()), enclosing)
+                .filter(scope -> !scope.committed)
+                .flatMap(scope -> Stream.ofNullable(scope.writingManager))
+                .collect(Collectors.toSet());
     }
 
     /** Returns whether the calling thread runs the callbacks after the commit of a transaction whose start was not observed. */
