@@ -104,10 +104,24 @@ class DurableEventListenerTest {
         }
     }
 
+    static class Buyer {
+
+        private final Purchases purchases;
+
+        Buyer(Purchases purchases) {
+            this.purchases = purchases;
+        }
+
+        @HaTask
+        public void buy(String id) {
+            purchases.save(new Purchase(id, () -> {}));
+        }
+    }
+
     @SpringBootConfiguration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     @EnableAsync
-    @Import(Mailer.class)
+    @Import({Mailer.class, Buyer.class})
     static class Shop {
 
         @Bean(defaultCandidate = false)
@@ -203,6 +217,18 @@ class DurableEventListenerTest {
     void aDomainEventIsStoredWithTheCommit() {
         assertStoredWithCommit(() ->
                 node.bean(Purchases.class).save(new Purchase(probe.id, () -> {}).with(new Placed(probe.id, null))));
+    }
+
+    @Test
+    void theRepositoryOfADirectTaskCannotCommitApartFromTheCaller() {
+        Buyer buyer = node.bean(Buyer.class);
+
+        assertThatThrownBy(() -> inTransaction(node, _ -> buyer.buy(probe.id)))
+                .hasMessageContaining("cannot begin a writable transaction");
+        assertThat(node.bean(Purchases.class).existsById(probe.id)).isFalse();
+
+        buyer.buy(probe.id);
+        assertThat(node.bean(Purchases.class).existsById(probe.id)).isTrue();
     }
 
     @Test
