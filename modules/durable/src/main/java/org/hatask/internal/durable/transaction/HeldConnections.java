@@ -1,8 +1,11 @@
 package org.hatask.internal.durable.transaction;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
+import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -35,17 +38,35 @@ final class HeldConnections {
         return null;
     }
 
+    /** Returns whether the resource of a transaction is a session of Hibernate whose connection has broken. */
+    static boolean isBrokenSession(@Nullable Object resource) {
+        return Transaction.HIBERNATE_PRESENT && InHibernate.isBroken(resource);
+    }
+
     /** With open-in-view, a session keeps its connection from its first statement to the end of the web request. */
     private static final class InHibernate {
 
+        static boolean isBroken(@Nullable Object resource) {
+            try {
+                Connection connection = connectionOf(resource);
+                return connection != null && connection.isClosed();
+            } catch (SQLException | RuntimeException e) {
+                return true;
+            }
+        }
+
+        private static @Nullable Connection connectionOf(@Nullable Object resource) {
+            if (resource instanceof EntityManagerHolder holder
+                    && holder.getEntityManager().getDelegate() instanceof SharedSessionContractImplementor session) {
+                LogicalConnectionImplementor logical =
+                        session.getJdbcCoordinator().getLogicalConnection();
+                return logical.isPhysicallyConnected() ? logical.getPhysicalConnection() : null;
+            }
+            return null;
+        }
+
         static @Nullable DataSource findPool(Map.Entry<Object, Object> bound) {
-            return bound.getKey() instanceof EntityManagerFactoryInfo factory
-                            && bound.getValue() instanceof EntityManagerHolder holder
-                            && holder.getEntityManager().getDelegate()
-                                    instanceof SharedSessionContractImplementor session
-                            && session.getJdbcCoordinator()
-                                    .getLogicalConnection()
-                                    .isPhysicallyConnected()
+            return bound.getKey() instanceof EntityManagerFactoryInfo factory && connectionOf(bound.getValue()) != null
                     ? factory.getDataSource()
                     : null;
         }

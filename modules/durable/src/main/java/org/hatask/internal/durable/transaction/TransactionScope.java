@@ -433,7 +433,12 @@ public final class TransactionScope implements TransactionSynchronization {
                 0,
                 switch (status) {
                     case STATUS_COMMITTED -> Completion.COMMITTED;
-                    case STATUS_ROLLED_BACK -> Completion.ROLLED_BACK;
+                    // With JPA, Spring reports a rollback after every failed commit, also if only the response was
+                    // lost.
+                    case STATUS_ROLLED_BACK ->
+                        committing != null && resources.stream().anyMatch(HeldConnections::isBrokenSession)
+                                ? Completion.UNKNOWN
+                                : Completion.ROLLED_BACK;
                     default -> Completion.UNKNOWN;
                 });
     }

@@ -10,6 +10,7 @@ import static org.springframework.transaction.TransactionDefinition.PROPAGATION_
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.hatask.TaskContext;
@@ -50,26 +51,29 @@ class DatabaseRollbackTest extends CommitFixture {
                 CREATE TABLE orders (id INT UNIQUE DEFERRABLE INITIALLY DEFERRED);
                 CREATE TABLE verdict (state TEXT);
                 CREATE FUNCTION refuse() RETURNS TRIGGER LANGUAGE plpgsql AS
-                    $$ BEGIN RAISE 'refused' USING ERRCODE = NEW.state; END $$;
+                    $$ BEGIN
+                        PERFORM pg_terminate_backend(pg_backend_pid()) WHERE NEW.state = 'lost';
+                        RAISE 'refused' USING ERRCODE = NEW.state;
+                    END $$;
                 CREATE CONSTRAINT TRIGGER refuse AFTER INSERT ON verdict INITIALLY DEFERRED
                     FOR EACH ROW EXECUTE FUNCTION refuse()""");
     }
 
     @Test
-    void aDeferredConstraintLeavesNoPlaceholder() throws Exception {
+    void aDeferredConstraintLeavesNoPlaceholderButALostConnectionDoes() {
         LocalContainerEntityManagerFactoryBean jpa = new LocalContainerEntityManagerFactoryBean();
         jpa.setDataSource(second);
         jpa.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
         jpa.setManagedTypes(PersistenceManagedTypes.of());
         jpa.afterPropertiesSet();
-        String duplicate = "INSERT INTO orders VALUES (1), (1)";
+        List<PlatformTransactionManager> managers = List.of(
+                new DataSourceTransactionManager(second),
+                new JdbcTransactionManager(second),
+                new JpaTransactionManager(jpa.getObject()));
         try {
-            assertThat(leavesPlaceholder(new DataSourceTransactionManager(second), duplicate))
-                    .isFalse();
-            assertThat(leavesPlaceholder(new JdbcTransactionManager(second), duplicate))
-                    .isFalse();
-            assertThat(leavesPlaceholder(new JpaTransactionManager(jpa.getObject()), duplicate))
-                    .isFalse();
+            assertThat(managers)
+                    .noneMatch(manager -> leavesPlaceholder(manager, "INSERT INTO orders VALUES (1), (1)"))
+                    .allMatch(manager -> leavesPlaceholder(manager, "INSERT INTO verdict VALUES ('lost')"));
         } finally {
             jpa.destroy();
         }
