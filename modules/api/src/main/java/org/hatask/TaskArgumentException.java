@@ -33,8 +33,16 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Your subclass of a JDK collection or map gets its fields, and then its entries without a call of your
  *       {@code add} or {@code put}. It is refused if it would still drop or change an entry.
- *   <li>A wrapper or a library's map that ignores the case of its keys arrives as Spring's
+ *   <li>A wrapper of a sorted set or map, such as {@code unmodifiableSet}, keeps the comparator, and is refused if that
+ *       is a lambda. With a library's comparator, or around a descending view, it keeps only the current order.
+ *   <li>Any other wrapper or library's map that ignores the case of its keys arrives as Spring's
  *       {@code LinkedCaseInsensitiveMap}, which is modifiable.
+ *   <li>A bounded queue is refused, unless it is declared as a {@code Collection}. The same holds for
+ *       {@code PriorityBlockingQueue}, {@code DelayQueue}, {@code LinkedTransferQueue} and wrappers of queues.
+ *   <li>These values are refused because their copy would differ: a {@code LinkedHashMap} in access order, a view of an
+ *       {@code IdentityHashMap}, a malformed {@code Locale} such as
+ *       {@code Locale.of("pt_BR")}, a {@code SimpleTimeZone}, an IPv6 address with a scope, a {@code Path} of another
+ *       file system, and a {@code JsonNode} after {@code putPOJO}.
  *   <li>{@code Properties} with a default that no entry replaces are refused. Copy all {@code stringPropertyNames()} to
  *       an object without defaults.
  *   <li>A generated message of protobuf travels in protobuf's own bytes, so its fields are matched by number, and the

@@ -2,11 +2,14 @@ package org.hatask.internal.codec;
 
 import java.io.IOException;
 import java.lang.reflect.Method;
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.hatask.internal.codec.format.AccessFailures;
 import org.hatask.internal.codec.format.JdkClasses;
@@ -27,18 +30,51 @@ final class JsonNodeShape extends Shape {
     private static final Set<String> JSON_NODE_CLASS_NAMES =
             Set.of("com.fasterxml.jackson.databind.JsonNode", "tools.jackson.databind.JsonNode");
 
-    private final Object mapper;
-    private final Method toValue;
-    private final Method toTree;
+    private static final List<Class<?>> NUMBERS = List.of(
+            Short.class, Integer.class, Long.class, Float.class, Double.class, BigInteger.class, BigDecimal.class);
+
+    /** Stands for a {@code MissingNode}. No other node is written as a character, so formats 1 to 3 reject it. */
+    private static final Character MISSING = '?';
+
+    /** The application's {@code JsonNodeFactory}. A mapper would change the types and the scales of numbers. */
+    private final Object factory;
+
+    /** The factory's methods, by the class of the value that the node stands for. */
+    private final Map<Class<?>, Method> creators = new HashMap<>();
+
+    /** The methods that return the content of a node, by the name of its {@code JsonNodeType}. */
+    private final Map<String, Method> getters = new HashMap<>();
+
+    private final Method getNodeType;
+    private final Method set;
+    private final Method add;
     private final ValuePosition objectPosition;
 
     JsonNodeShape(Class<?> node, Shapes shapes) throws ValueCodecException {
         super(node.getName(), node, Form.ARRAY);
+        String text = node.getName().startsWith("tools.") ? "string" : "text";
         try {
-            Class<?> type = Class.forName(node.getPackageName() + ".json.JsonMapper", true, node.getClassLoader());
-            this.mapper = type.getConstructor().newInstance();
-            this.toValue = method(type, "treeToValue", Class.class);
-            this.toTree = method(type, "valueToTree", Object.class);
+            Class<?> type = Class.forName(node.getPackageName() + ".node.JsonNodeFactory", true, node.getClassLoader());
+            this.factory = type.getField("instance").get(null);
+            for (Class<?> number : NUMBERS) {
+                creators.put(number, type.getMethod("numberNode", number));
+            }
+            creators.put(String.class, type.getMethod(text + "Node", String.class));
+            creators.put(Boolean.class, type.getMethod("booleanNode", boolean.class));
+            creators.put(byte[].class, type.getMethod("binaryNode", byte[].class));
+            creators.put(Void.class, type.getMethod("nullNode"));
+            creators.put(Character.class, type.getMethod("missingNode"));
+            creators.put(Map.class, type.getMethod("objectNode"));
+            creators.put(List.class, type.getMethod("arrayNode"));
+            getters.put("STRING", node.getMethod(text + "Value"));
+            getters.put("NUMBER", node.getMethod("numberValue"));
+            getters.put("BOOLEAN", node.getMethod("booleanValue"));
+            getters.put("BINARY", node.getMethod("binaryValue"));
+            getters.put("OBJECT", node.getMethod("properties"));
+            getters.put("POJO", Class.forName(type.getPackageName() + ".POJONode", true, node.getClassLoader()).getMethod("getPojo"));
+            this.getNodeType = node.getMethod("getNodeType");
+            this.set = type.getMethod("objectNode").getReturnType().getMethod("set", String.class, node);
+            this.add = type.getMethod("arrayNode").getReturnType().getMethod("add", node);
         } catch (ReflectiveOperationException e) {
             throw new ValueCodecException("is a JsonNode of an unsupported Jackson version", e);
         }
@@ -59,91 +95,102 @@ final class JsonNodeShape extends Shape {
         return null;
     }
 
-    private static Method method(Class<?> mapper, String name, Class<?> lastParameter) throws NoSuchMethodException {
-        return Arrays.stream(mapper.getMethods())
-                .filter(method -> method.getName().equals(name)
-                        && method.getParameterTypes()[method.getParameterCount() - 1] == lastParameter)
-                .findFirst()
-                .orElseThrow(() -> new NoSuchMethodException(name));
-    }
-
     @Override
     public void write(StateWriter out, Object value) throws IOException {
-        out.writeItems(
-                new @Nullable Object[] {toPlainValue(out, call(toValue, value, Object.class), 0)}, objectPosition);
+        out.writeItems(new @Nullable Object[] {toPlainValue(value, 0)}, objectPosition);
     }
 
-    /** Copies a tree without shared references, and turns the object of a <code>POJONode</code> into JSON as Jackson would. */
-    private @Nullable Object toPlainValue(StateWriter out, @Nullable Object value, int depth)
-            throws ValueCodecException {
-        if (isScalar(value)) {
-            return value instanceof byte[] bytes ? bytes.clone() : value;
-        }
+    /** Copies a tree without shared references. */
+    private @Nullable Object toPlainValue(Object node, int depth) throws ValueCodecException {
         if (depth > StateReader.MAX_DEPTH) {
             throw new ValueCodecException("is nested too deeply");
         }
-        out.rejectBean(value);
-        if (value instanceof Map<?, ?> map && map.keySet().stream().allMatch(String.class::isInstance)) {
-            Map<Object, @Nullable Object> copy = new LinkedHashMap<>();
-            for (Map.Entry<?, ?> entry : map.entrySet()) {
-                copy.put(entry.getKey(), toPlainValue(out, entry.getValue(), depth + 1));
+        String kind = call(getNodeType, node).toString();
+        Object content = getters.containsKey(kind) ? call(getters.get(kind), node) : node;
+        return switch (kind) {
+            case "NULL" -> null;
+            case "OBJECT" -> {
+                Map<Object, @Nullable Object> copy = new LinkedHashMap<>();
+                for (Object each : (Set<?>) content) {
+                    Map.Entry<?, ?> entry = (Map.Entry<?, ?>) each;
+                    copy.put(entry.getKey(), toPlainValue(entry.getValue(), depth + 1));
+                }
+                yield copy;
             }
-            return copy;
-        }
-        if (value instanceof List<?> list) {
-            List<@Nullable Object> copy = new ArrayList<>();
-            for (Object each : list) {
-                copy.add(toPlainValue(out, each, depth + 1));
+            case "ARRAY" -> {
+                List<@Nullable Object> copy = new ArrayList<>();
+                for (Object each : (Iterable<?>) node) {
+                    copy.add(toPlainValue(each, depth + 1));
+                }
+                yield copy;
             }
-            return copy;
-        }
-        // The JsonNode is inside an exception or a user, which are written without beans.
-        if (out.mayOmitFields()) {
-            // Jackson would call the object's getters, which may lead to a bean.
-            throw new ValueCodecException("is a JsonNode that wraps an object");
-        }
-        return toPlainValue(out, call(toValue, call(toTree, value), Object.class), depth + 1);
+            case "MISSING" -> MISSING;
+            case "BINARY", "POJO" -> {
+                // The method valueToTree of Jackson 3 puts bytes into a POJONode.
+                if (content instanceof byte[] bytes) {
+                    yield bytes.clone();
+                }
+                throw new ValueCodecException("is a JsonNode that wraps an object, as after putPOJO; convert it with"
+                        + " your mapper, as in mapper.readTree(mapper.writeValueAsString(node))");
+            }
+            default -> content;
+        };
     }
 
     @Override
     public Object read(StateReader in, int number) throws IOException {
         in.startArray(name());
         @Nullable Object[] parts = in.readTree(objectPosition);
-        if (parts.length != 1 || !isPlain(parts[0])) {
+        if (parts.length != 1) {
             throw in.typeMismatch(name());
         }
-        Object tree = call(toTree, parts[0]);
+        Object tree = toNode(in, parts[0]);
         in.register(number, tree);
         return tree;
     }
 
-    /**
-     * Returns whether the value contains only maps, lists and scalars. Jackson would call the getters of any other
-     * object.
-     */
-    private static boolean isPlain(@Nullable Object value) {
-        if (value != null && value.getClass() == LinkedHashMap.class) {
-            return ((Map<?, ?>) value)
-                    .entrySet().stream()
-                            .allMatch(entry -> entry.getKey() instanceof String && isPlain(entry.getValue()));
+    /** Accepts only the maps, lists and scalars that the writer uses. */
+    private Object toNode(StateReader in, @Nullable Object value) throws IOException {
+        if (value == null) {
+            return create(Void.class);
         }
-        if (value != null && value.getClass() == ArrayList.class) {
-            return ((List<?>) value).stream().allMatch(JsonNodeShape::isPlain);
+        if (value.getClass() == LinkedHashMap.class) {
+            Object node = create(Map.class);
+            for (Map.Entry<?, ?> entry : ((Map<?, ?>) value).entrySet()) {
+                if (!(entry.getKey() instanceof String key)) {
+                    throw in.typeMismatch(name());
+                }
+                call(set, node, key, toNode(in, entry.getValue()));
+            }
+            return node;
         }
-        return isScalar(value);
+        if (value.getClass() == ArrayList.class) {
+            Object node = create(List.class);
+            for (Object each : (List<?>) value) {
+                call(add, node, toNode(in, each));
+            }
+            return node;
+        }
+        if (MISSING.equals(value)) {
+            return create(Character.class);
+        }
+        if (!(value instanceof Character) && creators.containsKey(value.getClass())) {
+            return create(value.getClass(), value);
+        }
+        // Formats 1 to 3 have written the number in a POJONode, such as a Byte or an AtomicLong.
+        if (value instanceof Number other && JdkClasses.isJdkClass(value.getClass())) {
+            return create(Long.class, other.longValue());
+        }
+        throw in.typeMismatch(name());
     }
 
-    private static boolean isScalar(@Nullable Object value) {
-        return value == null
-                || value instanceof String
-                || value instanceof Boolean
-                || value instanceof byte[]
-                || (value instanceof Number && JdkClasses.isJdkClass(value.getClass()));
+    private Object create(Class<?> type, Object... content) throws ValueCodecException {
+        return call(Objects.requireNonNull(creators.get(type)), factory, content);
     }
 
-    private Object call(Method method, @Nullable Object... arguments) throws ValueCodecException {
+    private static Object call(Method method, Object target, Object... arguments) throws ValueCodecException {
         try {
-            return method.invoke(mapper, arguments);
+            return method.invoke(target, arguments);
         } catch (ReflectiveOperationException e) {
             throw AccessFailures.translate(e);
         }

@@ -99,7 +99,10 @@ class SequencedContainersTest {
         Object wrapped = Collections.unmodifiableSequencedMap(headers);
 
         assertThat(((Map<?, ?>) copy(Map.class, wrapped)).get("ACCEPT")).isEqualTo(1);
-        assertThatThrownBy(() -> copy(SequencedMap.class, wrapped)).hasMessageContaining("ignores the case");
+        assertThat(((Map<?, ?>) copy(SequencedMap.class, wrapped)).get("ACCEPT")).isEqualTo(1);
+        // A descending view does not show its comparator.
+        assertThatThrownBy(() -> copy(SequencedMap.class, Collections.unmodifiableSequencedMap(headers.reversed())))
+                .hasMessageContaining("ignores the case");
     }
 
     @Test

@@ -172,10 +172,12 @@ class FixedClassSetTest {
     }
 
     @Test
-    void anObjectInAJsonTreeIsConvertedByTheSender() {
+    void anObjectInAJsonTreeIsRefusedByTheSender() {
         JsonNode tree = JsonNodeFactory.instance.objectNode().putPOJO("a", new Model.Collar(3));
 
-        assertThat(copy(TREE, tree)[0]).hasToString("{\"a\":{\"size\":3}}");
+        assertThatExceptionOfType(TaskArgumentException.class)
+                .isThrownBy(() -> copy(TREE, tree))
+                .withMessageContaining("putPOJO");
     }
 
     @Test

@@ -3,6 +3,7 @@ package org.hatask.internal.codec.format;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -234,8 +235,8 @@ public class StateWriter {
         } else if (substitute != null) {
             shape = replaceLibraryContainer(position, shape);
         }
-        if (shape.needsTypeName() && value instanceof Map<?, ?> map) {
-            shape = CaseInsensitiveMaps.select(position, shape, map);
+        if (value instanceof Map || value instanceof Collection) {
+            shape = StandIns.select(position, shape, value, allowed, mayOmitFields());
         }
         if (shape.hasIdentity() || shape.hasMembers()) {
             rejectBean(value);

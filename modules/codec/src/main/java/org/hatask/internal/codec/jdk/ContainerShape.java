@@ -6,11 +6,8 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Properties;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.hatask.internal.codec.format.DeclaredType;
@@ -18,6 +15,7 @@ import org.hatask.internal.codec.format.DecodingBudget;
 import org.hatask.internal.codec.format.JdkClasses;
 import org.hatask.internal.codec.format.Shape;
 import org.hatask.internal.codec.format.Shapes;
+import org.hatask.internal.codec.format.StandIns;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
@@ -89,7 +87,7 @@ public final class ContainerShape extends Shape {
         out.startArray();
         if (isSorted) {
             try {
-                out.writeValue(comparatorPosition, comparator(value));
+                out.writeValue(comparatorPosition, StandIns.comparator(value));
             } catch (ValueCodecException e) {
                 throw e.prependPath("comparator()");
             }
@@ -112,13 +110,6 @@ public final class ContainerShape extends Shape {
             throw e.prependPath("[" + index + "]");
         }
         out.json().writeEndArray();
-    }
-
-    private static @Nullable Comparator<?> comparator(Object value) {
-        if (value instanceof SortedSet<?> set) {
-            return set.comparator();
-        }
-        return value instanceof SortedMap<?, ?> map ? map.comparator() : ((PriorityQueue<?>) value).comparator();
     }
 
     @Override

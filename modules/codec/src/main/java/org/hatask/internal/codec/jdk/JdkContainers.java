@@ -43,6 +43,7 @@ import org.hatask.internal.codec.format.DeclaredType;
 import org.hatask.internal.codec.format.JdkClasses;
 import org.hatask.internal.codec.format.Shape;
 import org.hatask.internal.codec.format.Shapes;
+import org.hatask.internal.codec.format.StandIns;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.LinkedCaseInsensitiveMap;
 
@@ -149,13 +150,13 @@ public final class JdkContainers {
                 addView("unmodifiableMap", Map.of(), LinkedHashMap::new, Collections::unmodifiableMap),
                 Collections.emptyMap(),
                 Collections.singletonMap(0, 0));
-        addView("unmodifiableSortedSet", NO_ELEMENTS, TreeSet::new, Collections::unmodifiableSortedSet);
+        addView("unmodifiableSortedSet", (Collection<Object>) NO_ELEMENTS, JdkContainers::sortedSet, Collections::unmodifiableSortedSet);
         addView(
                 "unmodifiableNavigableSet",
                 NO_ELEMENTS,
                 TreeSet::new,
                 set -> Collections.unmodifiableNavigableSet(set));
-        addView("unmodifiableSortedMap", NO_ENTRIES, TreeMap::new, Collections::unmodifiableSortedMap);
+        addView("unmodifiableSortedMap", (Map<Object, Object>) NO_ENTRIES, JdkContainers::sortedMap, Collections::unmodifiableSortedMap);
         addView("unmodifiableNavigableMap", NO_ENTRIES, TreeMap::new, map -> Collections.unmodifiableNavigableMap(map));
     }
 
@@ -245,7 +246,10 @@ public final class JdkContainers {
                 LinkedCaseInsensitiveMap.class.getName(),
                 LinkedCaseInsensitiveMap.class,
                 map -> new Object[] {
-                    map instanceof LinkedCaseInsensitiveMap<?> own ? own.getLocale() : Locale.ROOT,
+                    // The locale is usually the JVM's default, which may be malformed.
+                    map instanceof LinkedCaseInsensitiveMap<?> own
+                            ? Locale.forLanguageTag(own.getLocale().toLanguageTag())
+                            : Locale.ROOT,
                     new LinkedHashMap<>(map)
                 },
                 parts -> {
@@ -263,6 +267,20 @@ public final class JdkContainers {
                 },
                 shapes.position(Locale.class),
                 shapes.position(ContainerShape.withDeclaredArguments(LinkedHashMap.class, declared)));
+    }
+
+    /** Copies a sorted set, or a wrapper of one. */
+    private static TreeSet<Object> sortedSet(Collection<Object> elements) {
+        TreeSet<Object> copy = new TreeSet<>(StandIns.comparator(elements));
+        copy.addAll(elements);
+        return copy;
+    }
+
+    /** Copies a sorted map, or a wrapper of one. */
+    private static TreeMap<Object, Object> sortedMap(Map<Object, Object> entries) {
+        TreeMap<Object, Object> copy = new TreeMap<>(StandIns.comparator(entries));
+        copy.putAll(entries);
+        return copy;
     }
 
     /** Returns the keys of alternating keys and values. */

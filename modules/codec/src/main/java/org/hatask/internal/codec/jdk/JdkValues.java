@@ -1,11 +1,16 @@
 package org.hatask.internal.codec.jdk;
 
+import java.io.ByteArrayOutputStream;
 import java.io.File;
+import java.io.IOException;
+import java.io.ObjectOutputStream;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.sql.Timestamp;
@@ -141,11 +146,15 @@ public final class JdkValues {
         text(ZoneId.class, ZoneId::getId, ZoneId::of);
 
         text(UUID.class, UUID::fromString);
-        text(URI.class, URI::create);
-        text(Locale.class, Locale::toLanguageTag, JdkValues::locale);
+        checkedText(URI.class, URI::toString, URI::create, "pass it as a string");
+        checkedText(
+                Locale.class,
+                Locale::toLanguageTag,
+                JdkValues::locale,
+                "create it from a language tag, as in Locale.forLanguageTag(\"pt-BR\")");
         text(Currency.class, Currency::getInstance);
         text(File.class, File::new);
-        text(Path.class, Path::toString, Path::of);
+        checkedText(Path.class, Path::toString, Path::of, "pass a path of the default file system, or its URI");
         text(Charset.class, Charset::name, Charset::forName);
 
         composite(Object.class, value -> new Object[0], parts -> new Object(), types());
@@ -197,7 +206,7 @@ public final class JdkValues {
                         shapes.position(byte[].class))));
         composite(
                 Pattern.class,
-                value -> new Object[] {requireCheapPattern(value.pattern(), value.flags()), value.flags()},
+                value -> new Object[] {requireCheapPattern(value.pattern(), value.flags()), initialFlags(value)},
                 parts -> Pattern.compile(requireCheapPattern(get(parts, 0), get(parts, 1)), get(parts, 1)),
                 types(String.class, int.class));
 
@@ -213,7 +222,7 @@ public final class JdkValues {
                 types(long.class));
         composite(
                 DoubleSummaryStatistics.class,
-                value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
+                JdkValues::partsOf,
                 parts -> new DoubleSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
                 types(long.class, double.class, double.class, double.class));
 
@@ -244,7 +253,7 @@ public final class JdkValues {
                 types(String.class));
         composite(
                 InetAddress.class,
-                value -> new Object[] {hostOf(value), value.getAddress()},
+                JdkValues::partsOf,
                 parts -> InetAddress.getByAddress((String) parts[0], get(parts, 1)),
                 types(String.class, byte[].class));
         composite(
@@ -292,6 +301,30 @@ public final class JdkValues {
 
     private static <T> void text(Class<T> type, Function<String, T> reader) {
         text(type, Object::toString, reader);
+    }
+
+    /** Registers a type of which some values cannot be recreated from their text. These values are refused. */
+    private static <T> void checkedText(
+            Class<T> type, Function<T, String> writer, Function<String, T> reader, String remedy) {
+        scalar(
+                type,
+                (json, value) -> {
+                    String text = writer.apply(value);
+                    if (!isParsedAs(value, text, reader)) {
+                        throw new ValueCodecException(
+                                "is a " + type.getSimpleName() + " that would arrive as another value; " + remedy);
+                    }
+                    json.writeString(text);
+                },
+                json -> reader.apply(text(json)));
+    }
+
+    private static <T> boolean isParsedAs(T value, String text, Function<String, T> reader) {
+        try {
+            return reader.apply(text).equals(value);
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
     }
 
     private static <T> void singleton(String name, T instance) {
@@ -376,6 +409,26 @@ public final class JdkValues {
         return pattern;
     }
 
+    /**
+     * Returns the flags with which the pattern was compiled. {@code flags()} also includes an inline flag such as
+     * {@code (?i)}, which applies only from its position. Only the documented serialized form has the initial flags.
+     */
+    private static int initialFlags(Pattern pattern) throws ValueCodecException {
+        if (!pattern.pattern().contains("?")) {
+            return pattern.flags();
+        }
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+            // Each reference to an object that the stream has already written takes one byte and an int.
+            out.writeObject(pattern.pattern());
+            out.writeObject(pattern);
+        } catch (IOException e) {
+            throw new ValueCodecException("is a Pattern whose flags cannot be read; pass it as a string", e);
+        }
+        // The stream ends with the two fields of the pattern: the flags, and the reference to the text.
+        return ByteBuffer.wrap(bytes.toByteArray()).getInt(bytes.size() - Integer.BYTES - (1 + Integer.BYTES));
+    }
+
     // Composite values
 
     /** Returns the positions of the parts, given the declared type of the composite value. */
@@ -453,8 +506,9 @@ public final class JdkValues {
 
     /** Returns the id of a time zone. Another node can recreate only a zone that has the standard rules for its id. */
     private static Object[] idOf(TimeZone zone) throws ValueCodecException {
-        if (!TimeZone.getTimeZone(zone.getID()).hasSameRules(zone)) {
-            throw new ValueCodecException("is a time zone with custom rules");
+        if (!TimeZone.getTimeZone(zone.getID()).equals(zone)) {
+            throw new ValueCodecException(
+                    "is a time zone with custom rules or a custom id; pass one from TimeZone.getTimeZone");
         }
         return new Object[] {zone.getID()};
     }
@@ -469,9 +523,26 @@ public final class JdkValues {
         return calendar;
     }
 
-    /** Returns the host name if the address already has one, without a DNS lookup. */
-    private static @Nullable String hostOf(InetAddress address) {
+    private static Object[] partsOf(DoubleSummaryStatistics value) throws ValueCodecException {
+        // The constructor rejects these parts.
+        if (Double.isNaN(value.getSum()) && !Double.isNaN(value.getMin())) {
+            throw new ValueCodecException("is a DoubleSummaryStatistics of opposite infinities; pass its numbers");
+        }
+        return new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()};
+    }
+
+    /** Returns the host name, if the address already has one, and the bytes. Makes no DNS lookup. */
+    private static @Nullable Object[] partsOf(InetAddress address) throws ValueCodecException {
         String text = address.toString();
-        return text.startsWith("/") ? null : text.substring(0, text.indexOf('/'));
+        String host = text.startsWith("/") ? null : text.substring(0, text.indexOf('/'));
+        try {
+            if (InetAddress.getByAddress(host, address.getAddress()).toString().equals(text)) {
+                return new @Nullable Object[] {host, address.getAddress()};
+            }
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException("An address always has a valid length", e);
+        }
+        throw new ValueCodecException(
+                "is an InetAddress that would arrive as another value, such as one with a scope; pass it as a string");
     }
 }

@@ -3,6 +3,11 @@ package org.hatask.internal.codec.jdk;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.hatask.internal.codec.format.Shape;
@@ -52,7 +57,14 @@ public final class ScalarShape<T> extends Shape {
             return MAX_LENGTH + 6L * text.length() <= length;
         }
         // These types have limits of their own, which only writing checks.
-        return !(value instanceof BigDecimal || value instanceof BigInteger || value instanceof Pattern);
+        return !(value instanceof BigDecimal
+                || value instanceof BigInteger
+                || value instanceof Pattern
+                || value instanceof Locale
+                || value instanceof URI
+                || value instanceof Path
+                || value instanceof InetAddress
+                || value instanceof InetSocketAddress);
     }
 
     @Override
