@@ -23,7 +23,8 @@ public interface TaskMigration {
     }
 
     /**
-     * Returns the tree to read. If the method throws, or if the tree does not fit either, the value stays unreadable.
+     * Returns the tree to read, which must not keep a value under a name that the class lacks. If the method throws, or if the tree
+     * does not fit either, the value stays unreadable.
      *
      * @param task the name of the task
      * @param stored a mutable tree of {@code Map}, {@code List}, {@code String}, {@code Long}, {@code Double}, {@code Boolean} and null.

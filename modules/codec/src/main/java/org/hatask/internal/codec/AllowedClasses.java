@@ -172,6 +172,9 @@ final class AllowedClasses implements ClassRules {
 
     @Override
     public boolean isLibraryData(Class<?> type) {
+        if (API_VALUES.equals(type.getPackageName())) {
+            return true;
+        }
         return switch (category(type)) {
             case APPLICATION -> false;
             case JDK, LIBRARY_VALUE, LIBRARY_VALUE_OF_SIGNATURE -> true;

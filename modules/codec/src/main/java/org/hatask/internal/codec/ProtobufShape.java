@@ -144,7 +144,7 @@ final class ProtobufShape extends Shape {
         Object message = call(parse, parser(), bytes);
         if (countUnknown(message, bytes) > unknownToWriter) {
             // The rule for unknown fields applies. The writer has set this one, so it is never empty.
-            in.unknownFields().add(new UnknownField(type(), "(without a name)", 0, false));
+            in.unknownFields().add(new UnknownField(type(), 0, "(without a name)", 0, false));
         }
         Object value = isBuilder ? call(ClassUtils.getMethod(message.getClass(), "toBuilder"), message) : message;
         in.register(number, value);

@@ -431,6 +431,9 @@ public final class StateFormat {
                 throws ValueCodecException {
             try {
                 StateReader reader = new StateReader(parsers, input(json), allowed, origin);
+                if (unknownFields != Policy.DROP) {
+                    reader.requireFields();
+                }
                 try (JsonParser parser = reader.json()) {
                     @Nullable Object[] values = new @Nullable Object[positions.length];
                     try {
@@ -466,20 +469,19 @@ public final class StateFormat {
             for (UnknownField field : fields) {
                 // The application does not control these classes, and their fields differ between versions of a
                 // library.
-                if (allowed.isLibraryData(field.owner())
-                        || AllowedClasses.API_VALUES.equals(field.owner().getPackageName())) {
+                if (allowed.isLibraryData(field.owner())) {
                     continue;
                 }
-                boolean isEmpty = field.isEmptyScalar();
-                if (unknownFields == Policy.DROP_IF_EMPTY && field.structure() != 0) {
-                    if (tree == null) {
-                        tree = new ValueTree(factory, shapes, input(json));
-                        tree.parseWithoutLongArrays(storedNames(json));
-                    }
-                    isEmpty = tree.isEmpty(field.structure());
+                boolean dropsEmpty = unknownFields == Policy.DROP_IF_EMPTY;
+                if (dropsEmpty && field.isEmptyScalar()) {
+                    continue;
                 }
-                if (unknownFields == Policy.REFUSE || !isEmpty) {
-                    throw new UnknownField.RefusedException(field);
+                if (tree == null) {
+                    tree = new ValueTree(factory, shapes, input(json));
+                    tree.parseWithoutLongArrays(storedNames(json));
+                }
+                if (!dropsEmpty || field.structure() == 0 || !tree.isEmpty(field.structure())) {
+                    throw new UnknownField.RefusedException(field, tree.describeRemoval(field));
                 }
             }
         }
@@ -512,7 +514,7 @@ public final class StateFormat {
             for (int i = found.nextClearBit(0); i < values.length; i = found.nextClearBit(i + 1)) {
                 if (!(layout instanceof Layout.Parameters parameters
                         && parameters.acceptsNull().test(i))) {
-                    throw new ValueCodecException(names[i] + " is missing and cannot be null");
+                    throw new ValueCodecException(names[i] + " is missing, and null is not its default");
                 }
                 for (int place : renamed) {
                     if (parameters.areNamed() && fits(json, place, positions[i])) {

@@ -88,6 +88,13 @@ final class ValueTree {
         return root;
     }
 
+    /** Returns the Java statement with which a migration removes the field from the parsed tree, or null. */
+    @Nullable
+    String describeRemoval(UnknownField field) {
+        return new MigrationLine(nodesByNumber.get(field.ownerStructure()), field.name())
+                .inMembers((Map<?, ?>) nodesByNumber.getFirst(), "stored", 0);
+    }
+
     /** Returns whether the parsed structure with this number is an empty container or optional, or a wrapped zero. */
     boolean isEmpty(int structure) {
         Object node = nodesByNumber.get(structure);

@@ -267,7 +267,7 @@ class InitialValuesTest {
     }
 
     @Test
-    void aClassNeedsAConstructorWithoutArguments() throws Exception {
+    void aTolerantReaderLeavesAnyOtherFieldAtZero() throws Exception {
         assertThat(read(Job.class, "{}").priority).isZero();
     }
 

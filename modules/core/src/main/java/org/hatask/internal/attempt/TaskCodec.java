@@ -22,7 +22,7 @@ import org.hatask.internal.codec.StateFormat.Layout;
 import org.hatask.internal.codec.format.UnknownField;
 import org.hatask.internal.codec.format.UnknownField.Policy;
 import org.hatask.internal.codec.format.ValueCodecException;
-import org.hatask.internal.definition.KotlinFunctions;
+import org.hatask.internal.codec.initial.InitialValues;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.text.Surrogates;
 import org.hatask.spi.TaskMigration;
@@ -122,11 +122,14 @@ public class TaskCodec {
         error.put("text", String.class);
         error.put("exception", Throwable.class);
         List<Type> signature = signature(task);
+        Map<Integer, Boolean> optional = new ConcurrentHashMap<>();
         StateFormat ofCalls = task.isDurable() ? storeFormat : format;
         StateFormat.Values argumentFormat = ofCalls.values(arguments, declaringClass, signature)
                 .with(new Layout.Parameters(
                         !arguments.isEmpty() && parameters[0].isNamePresent(),
-                        index -> KotlinFunctions.acceptsNull(task.signature().method(), index)));
+                        index -> optional.computeIfAbsent(
+                                index,
+                                _ -> InitialValues.mayBeMissing(task.signature().method(), index))));
         StateFormat.Values resultFormat = ofCalls.values(
                 isVoid(task) ? Map.of() : Map.of("result", task.signature().resultType()), declaringClass, signature);
         return new TaskFormats(
@@ -161,12 +164,12 @@ public class TaskCodec {
             return values.read(json, null);
         } catch (ValueCodecException e) {
             if (!migrations.iterator().hasNext()) {
-                throw unreadable(task, kind, e.getMessage() + remedy(e), e);
+                throw unreadable(task, kind, e.getMessage() + remedy(task, e), e);
             }
             try {
                 return values.readMigrated(json, tree -> migrate(task, kind, tree));
             } catch (ValueCodecException remaining) {
-                throw unreadable(task, kind, remaining.getMessage() + remedy(remaining), remaining);
+                throw unreadable(task, kind, remaining.getMessage() + remedy(task, remaining), remaining);
             } catch (RuntimeException failure) {
                 if (tasksWithFailedMigrations.add(task)) {
                     log.warn(
@@ -176,15 +179,17 @@ public class TaskCodec {
                 }
                 // The message of the failure may contain data, which the status must not show.
                 String type = failure.getClass().getName();
-                throw unreadable(task, kind, e.getMessage() + ", and the migration threw " + type + remedy(e), failure);
+                throw unreadable(task, kind, e.getMessage() + ", and the migration threw " + type + remedy(task, e), failure);
             }
         }
     }
 
-    private static String remedy(ValueCodecException problem) {
-        return problem instanceof UnknownField.RefusedException
-                ? ". If the field is new, run a version that has it. If it was removed, remove it in a TaskMigration bean"
-                : ". Run a version that can read the value, or convert it in a TaskMigration bean";
+    private static String remedy(String task, ValueCodecException problem) {
+        if (!(problem instanceof UnknownField.RefusedException refused)) {
+            return ". Run a version that can read the value, or convert it in a TaskMigration bean";
+        }
+        return ". Run a version that has the field. If the task is right without it, remove it in a TaskMigration bean"
+                + (refused.removal() == null ? "" : ": if (task.equals(\"" + task + "\")) { " + refused.removal() + " }");
     }
 
     private static CodecException unreadable(String task, Kind kind, String explanation, Exception cause) {
@@ -228,7 +233,7 @@ public class TaskCodec {
      * <p>Drops an unknown field that is zero, false or empty. A call cannot wait for a newer node, so a release could otherwise not add a
      * primitive field while the master is older.
      *
-     * @throws CodecException if the arguments do not match the declared types, or if a field would be lost
+     * @throws CodecException if the arguments do not match the declared types, or if a field would be lost or is missing
      */
     public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
         StateFormat.Values values = formats(task).arguments().withRawArrays().with(Policy.DROP_IF_EMPTY);
@@ -238,7 +243,7 @@ public class TaskCodec {
     /**
      * Deserializes arguments from the task store.
      *
-     * @throws CodecException if the arguments do not match the declared types, or if a field would be lost
+     * @throws CodecException if the arguments do not match the declared types, or if a field would be lost or is missing
      */
     public @Nullable Object[] readStoredArguments(TaskDefinition task, String json) {
         StateFormat.Values values = formats(task).arguments().with(Policy.REFUSE);

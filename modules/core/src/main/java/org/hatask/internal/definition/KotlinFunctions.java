@@ -7,8 +7,6 @@ import java.lang.reflect.Type;
 import java.lang.reflect.WildcardType;
 import java.util.Arrays;
 import java.util.regex.Pattern;
-import kotlin.reflect.KFunction;
-import kotlin.reflect.jvm.ReflectJvmMapping;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.KotlinDetector;
@@ -46,24 +44,6 @@ public final class KotlinFunctions {
     static Type[] parameterTypes(Method method) {
         Type[] types = method.getGenericParameterTypes();
         return isSuspending(method) ? Arrays.copyOf(types, types.length - 1) : types;
-    }
-
-    /** Returns whether a parameter may be null. Without {@code kotlin-reflect}, no parameter of a Kotlin function counts as nullable. */
-    public static boolean acceptsNull(Method method, int index) {
-        return KotlinDetector.isKotlinType(method.getDeclaringClass())
-                ? KotlinDetector.isKotlinReflectPresent() && Reflection.isNullable(method, index)
-                : !method.getParameterTypes()[index].isPrimitive();
-    }
-
-    /** Loaded only if {@code kotlin-reflect} is present. */
-    private static final class Reflection {
-
-        static boolean isNullable(Method method, int index) {
-            KFunction<?> function = ReflectJvmMapping.getKotlinFunction(method);
-            // The first parameter is the bean.
-            return function != null
-                    && function.getParameters().get(index + 1).getType().isMarkedNullable();
-        }
     }
 
     /** Returns the result type in the source code; {@code void} for a suspending function that returns {@code Unit}. */

@@ -25,6 +25,7 @@ import org.hatask.TaskArgumentException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.support.Extended;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,7 +39,7 @@ import org.springframework.util.LinkedCaseInsensitiveMap;
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class BoundedDecodingTest {
 
-    record Pair(Object left, Object right) {}
+    record Pair(Object left, @Nullable Object right) {}
 
     record Tree(Tree left, Tree right) {}
 

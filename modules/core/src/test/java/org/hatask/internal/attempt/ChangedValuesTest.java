@@ -24,6 +24,9 @@ import org.hatask.TaskResultException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.spi.TaskMigration;
+import org.jspecify.annotations.NonNull;
+import org.jspecify.annotations.NullUnmarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,7 +45,7 @@ class ChangedValuesTest {
 
     record Street(String street) {}
 
-    record Address(String street, String city) {}
+    record Address(String street, @Nullable String city) {}
 
     record Letter(String city, Street to) {}
 
@@ -67,7 +70,7 @@ class ChangedValuesTest {
         public void renamed(long source, long target) {}
 
         @HaTask
-        public void noted(String note, long from, long to) {}
+        public void noted(@Nullable String note, long from, long to) {}
 
         @HaTask
         public void optional(long from, long to, Optional<String> note) {}
@@ -76,7 +79,7 @@ class ChangedValuesTest {
         public void flagged(long from, long to, boolean urgent) {}
 
         @HaTask
-        public void shifted(long to, Long fee) {}
+        public void shifted(long to, @Nullable Long fee) {}
 
         @HaTask
         public Price order(double price, List<String> tags) {
@@ -95,13 +98,13 @@ class ChangedValuesTest {
         public void mail(String email) {}
 
         @HaTask
-        public void tenantMail(String tenant, String address) {}
+        public void tenantMail(@Nullable String tenant, @Nullable String address) {}
 
         @HaTask
-        public void countedMail(String address, Integer copies) {}
+        public void countedMail(String address, @Nullable Integer copies) {}
 
         @HaTask
-        public void renamedAndNoted(long source, long target, String note) {}
+        public void renamedAndNoted(long source, long target, @Nullable String note) {}
 
         @HaTask
         public void letter(Letter item) {}
@@ -110,7 +113,21 @@ class ChangedValuesTest {
         public void parcel(Parcel item) {}
 
         @HaTask
-        public void street(Street to, String city) {}
+        public void street(Street to, @Nullable String city) {}
+
+        @HaTask
+        public void required(long from, long to, String note) {}
+
+        @HaTask
+        @NullUnmarked
+        public void unmarked(long from, long to, String note) {}
+
+        @HaTask
+        @NullUnmarked
+        public void declared(long from, long to, @NonNull String note) {}
+
+        @HaTask
+        public void tour(List<Object> stops) {}
     }
 
     private final List<TaskMigration> migrations = new ArrayList<>();
@@ -164,6 +181,28 @@ class ChangedValuesTest {
         assertUnreadable(
                 () -> readStored("plain", "{'to':{'street':'a','city':'s3cret'}}"), "the field city is not declared");
         assertThat(readStored("plain", "{'to':{'street':'a','city':null}}")).containsExactly(new Street("a"));
+    }
+
+    @Test
+    void theMessageHasTheLineThatRemovesTheField() {
+        String street = Street.class.getName();
+        String json = "{'stops':{'.type':'java.util.ArrayList','.value':[{'.type':'%s','street':'a','city':'s3cret'},{'.type':'%s','street':'b','city':'Rome'}]}}"
+                .formatted(street, Address.class.getName());
+
+        assertUnreadable(() -> readStored("tour", json), """
+                bean: if (task.equals("bean.tour")) { if (stored.get("stops") instanceof List<?> v1) for (Object e1 : v1) \
+                if (e1 instanceof Map<?, ?> v2 && "%s".equals(v2.get(".type"))) v2.remove("city"); }""".formatted(street));
+
+        migrate(stored -> {
+            if (stored.get("stops") instanceof List<?> v1)
+                for (Object e1 : v1) if (e1 instanceof Map<?, ?> v2 && street.equals(v2.get(".type"))) v2.remove("city");
+        });
+        assertThat(readStored("tour", json)).containsExactly(List.of(new Street("a"), new Address("b", "Rome")));
+    }
+
+    @Test
+    void aForgedNameIsNotPrinted() {
+        assertUnreadable(() -> readStored("plain", "{'to':{'street':'a','\\');s3cret(':1}}"), "a field is not declared");
     }
 
     @Test
@@ -246,7 +285,24 @@ class ChangedValuesTest {
     void aNewParameterMustAcceptNull() {
         assertThat(call("move", "noted", 1L, 2L)).containsExactly(null, 1L, 2L);
         assertThat(call("move", "optional", 1L, 2L)).containsExactly(1L, 2L, Optional.empty());
+        assertThat(call("move", "unmarked", 1L, 2L)).containsExactly(1L, 2L, null);
         assertUnreadable(() -> call("move", "flagged", 1L, 2L), "urgent is missing");
+        assertUnreadable(() -> call("move", "declared", 1L, 2L), "note is missing");
+        // The package of this test is @NullMarked.
+        assertUnreadable(() -> call("move", "required", 1L, 2L), "note is missing");
+    }
+
+    @Test
+    void aNewRequiredFieldNeedsAMigrationExceptInAResult() {
+        byte[] saved = "[{}]".getBytes(UTF_8);
+        assertUnreadable(() -> readStored("plain", "{'to':{}}"), "to.street is missing");
+        assertUnreadable(() -> read("plain", "{'to':{}}"), "to.street is missing");
+        assertUnreadable(() -> codec.readCheckpoint(task("move"), saved, Price.class), "checkpoint.cents is missing");
+        assertUnreadable(() -> codec.readSaved(task("move"), "charge", saved, Price.class), "charge.cents is missing");
+        assertThat(codec.readStoredResult(task("order"), "[{}]")).isEqualTo(new Price(0));
+
+        migrate(stored -> fields(stored.get("charge")).putIfAbsent("cents", 1));
+        assertThat(codec.readSaved(task("move"), "charge", saved, Price.class)).isEqualTo(new Price(1));
     }
 
     @Test

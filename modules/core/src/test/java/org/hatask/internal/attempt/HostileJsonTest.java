@@ -16,6 +16,7 @@ import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +30,7 @@ class HostileJsonTest {
 
     private final TaskCodec codec = new TaskCodec(MAX_MESSAGE, List.of(), value -> false, List.of());
 
-    record Leaf(String name, int count) {}
+    record Leaf(@Nullable String name, int count) {}
 
     record Tree(List<Tree> children) {}
 

@@ -79,6 +79,15 @@ class ChangedTasksTest {
         }
 
         @Bean
+        @Profile("removal")
+        TaskMigration removal() {
+            return (task, kind, stored) -> {
+                stored.values().forEach(refund -> ((Map<?, ?>) refund).remove("cents"));
+                return stored;
+            };
+        }
+
+        @Bean
         @Profile("migration")
         TaskMigration migration() {
             return (task, kind, stored) -> {
@@ -86,6 +95,7 @@ class ChangedTasksTest {
                     case "shop.renamedConstant" -> stored.replace("size", "BIG", "LARGE");
                     case "shop.addedPrimitive" -> stored.putIfAbsent("copies", 1);
                     case "shop.removedParameter" -> stored.remove("copies");
+                    case "shop.fields" -> ((Map<?, ?>) stored.get("note")).remove("author");
                     case "shop.types" -> {
                         stored.put("total", BigDecimal.valueOf((Double) stored.get("total")));
                         stored.put("tags", new LinkedHashSet<>((List<?>) stored.get("tags")));
@@ -121,7 +131,6 @@ class ChangedTasksTest {
                 "renamedParameter a",
                 "addedParameter null a",
                 "renamedClass Customer[name=ann]",
-                "fields Address[city=Rome, zip=null] Note[text=hi]",
                 "widened 3",
                 "checkpoint Customer[name=ann]");
         eventually(() -> assertThat(Operator.read(updated.context(), "durable")
@@ -130,6 +139,7 @@ class ChangedTasksTest {
                 .containsExactly(
                         "shop.addedPrimitive",
                         "shop.checkpoint",
+                        "shop.fields",
                         "shop.oldName",
                         "shop.refund",
                         "shop.removedParameter",
@@ -155,6 +165,7 @@ class ChangedTasksTest {
                 "renamedConstant LARGE",
                 "addedPrimitive 1",
                 "removedParameter a",
+                "fields Address[city=Rome, zip=null] Note[text=hi]",
                 "types 1.5 [a]",
                 "checkpoint Price[amount=5]",
                 "sum [Price[amount=6]]",
@@ -165,11 +176,11 @@ class ChangedTasksTest {
     }
 
     @Test
-    void onlyAHigherVersionDropsAFieldThatItLacks(HaTestCluster cluster) throws IOException {
+    void onlyAMigrationDropsAFieldAlsoUnderAHigherVersion(HaTestCluster cluster) throws IOException {
         compile("with-field");
         compile("without-field");
         String[] withField = {"shop.version=with-field", "spring.application.version=2.0"};
-        cluster.add("first", "shop.version=without-field", "spring.application.version=1.0");
+        cluster.add("first", "shop.version=without-field", "spring.application.version=3.0");
         HaTestNode second = cluster.add("second", withField);
         assertThat(quotes(second)).containsOnly("Refund[order=a, cents=100]");
 
@@ -177,18 +188,17 @@ class ChangedTasksTest {
         List<String> paused = List.of("shop.refund", "shop.scheduled", "shop.handler");
         List<String> failed = storeTasksWithField(second, paused);
         cluster.stop("second");
-        HaTestNode rolledBack =
-                cluster.add("rolled-back", "shop.version=without-field", "spring.application.version=1.0");
-        paused.forEach(TaskOperator.at(rolledBack)::resume);
-        failed.forEach(TaskOperator.at(rolledBack)::retry);
+        HaTestNode reverted = cluster.add("reverted", "shop.version=without-field", "spring.application.version=3.0");
+        paused.forEach(TaskOperator.at(reverted)::resume);
+        failed.forEach(TaskOperator.at(reverted)::retry);
         awaitLog("refund whole");
-        eventually(() -> assertThat(Operator.read(rolledBack.context(), "durable")
+        eventually(() -> assertThat(Operator.read(reverted.context(), "durable")
                         .get("unrunnable")
                         .findValuesAsText("task"))
                 .containsExactly("shop.checkpoint", "shop.handler", "shop.refund", "shop.scheduled", "shop.step"));
         assertThat(LOG).isEmpty();
 
-        cluster.add("third", "shop.version=without-field", "spring.application.version=3.0");
+        cluster.add("third", "shop.version=without-field", "spring.profiles.active=removal");
         awaitLog("refund a", "scheduled a", "checkpoint a", "step a", "handler [Refund[order=a]]");
         HaTestNode caller = cluster.add("caller", withField[0], withField[1], "ha.node.accepts-tasks=false");
         assertThat(quotes(caller)).containsOnly("Refund[order=a]");

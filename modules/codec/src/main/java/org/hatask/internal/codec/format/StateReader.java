@@ -107,6 +107,11 @@ public final class StateReader {
     /** Whether the current value is inside an exception, whose fields may stay null. */
     private boolean inError;
 
+    private boolean requiresFields;
+
+    /** The number of the innermost structure that is being read. */
+    private int currentStructure;
+
     /** The references outside exceptions to objects that did not exist yet. */
     private final List<ForwardReference> requiredReferences = new ArrayList<>();
 
@@ -127,6 +132,16 @@ public final class StateReader {
 
     boolean isLibraryData(Class<?> type) {
         return allowed.isLibraryData(type);
+    }
+
+    /** Makes a missing field without an initial value an error. By default, such a field is null or zero. */
+    public void requireFields() {
+        requiresFields = true;
+    }
+
+    /** Exempts exceptions, whose fields the writer may omit, and the classes that the application cannot change. */
+    public boolean requiresFieldsOf(Class<?> owner) {
+        return requiresFields && !inError && !allowed.belongsToLibrary(owner);
     }
 
     public DecodingBudget budget() {
@@ -260,9 +275,12 @@ public final class StateReader {
         ReadHooks.Start start = hooks.start(structureCount);
         boolean wasInError = inError;
         int unfilledBefore = unfilledContainers.size();
+        int outerStructure = currentStructure;
+        currentStructure = structureCount;
         Object value =
                 json.hasToken(JsonToken.START_OBJECT) ? readObject(position, mayBeRenamed) : readImplied(position);
         inError = wasInError;
+        currentStructure = outerStructure;
         if (unfilledContainers.size() > unfilledBefore && hooks.reachesNothingBefore(start)) {
             // Only finish() can fill these containers.
             hooks.reach(0);
@@ -483,6 +501,7 @@ public final class StateReader {
         boolean isScalar = json.currentToken().isScalarValue();
         unknownFields.add(new UnknownField(
                 owner,
+                currentStructure,
                 json.currentName(),
                 isScalar ? 0 : structureCount,
                 isScalar && UnknownField.isEmptyScalar(json.getString())));

@@ -9,11 +9,13 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.hatask.internal.codec.format.JdkClasses;
 import org.jspecify.annotations.Nullable;
 import org.springframework.asm.ClassReader;
@@ -22,6 +24,7 @@ import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
+import org.springframework.core.KotlinDetector;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -49,6 +52,18 @@ final class ClassAnalysis implements Opcodes {
 
     private boolean isPure = true;
 
+    /** The fields that have got a value that is neither null nor taken from an argument. */
+    private final Set<Field> initialized = new HashSet<>();
+
+    /** The arguments that no field holds yet. */
+    private final Set<Operand> unassigned = new HashSet<>();
+
+    /** Whether the current statement has read an argument, which an initializer in Java cannot do. */
+    private boolean usesArgument;
+
+    /** The value that a constructor leaves in a field. Code that cannot be analyzed counts as an initializer. */
+    record Construction(boolean hasArguments, Operand value, boolean hasInitializer) {}
+
     private ClassAnalysis(Class<?> type, Goal goal, @Nullable ClassAnalysis outer) {
         this.type = type;
         this.goal = goal;
@@ -56,14 +71,48 @@ final class ClassAnalysis implements Opcodes {
         this.staticFields = outer == null ? new HashMap<>() : outer.staticFields;
     }
 
-    /** Returns the fields that the constructor without arguments assigns. The map is empty if there is no such constructor. */
-    static Map<Field, Operand> fieldsOfNew(Class<?> type) {
-        return new ClassAnalysis(type, Goal.INSTANCE_FIELDS, null).fieldsAfter("<init>", List.of(Operand.THIS));
+    static Construction construct(Constructor<?> constructor, Field field) {
+        ClassAnalysis analysis = new ClassAnalysis(constructor.getDeclaringClass(), Goal.INSTANCE_FIELDS, null);
+        List<Operand> arguments = analysis.argumentsFor(constructor);
+        arguments.addFirst(Operand.THIS);
+        String descriptor = Type.getConstructorDescriptor(constructor);
+        Frame exit = analysis.follow(analysis.type, "<init>", descriptor, arguments, Map.of(field, Operand.UNASSIGNED));
+        Operand value = exit == null ? Operand.UNKNOWN : exit.fields().getOrDefault(field, Operand.UNKNOWN);
+        return new Construction(arguments.size() > 1, value, exit == null || analysis.initialized.contains(field));
     }
 
-    private Map<Field, Operand> fieldsAfter(String method, List<Operand> arguments) {
-        Frame exit = follow(type, method, "()V", arguments, Map.of());
-        return exit == null ? Map.of() : exit.fields();
+    /** Returns whether a {@code $default} method of Kotlin has another default than null for its parameter with this index. */
+    static boolean replacesArgument(Method method, int index) {
+        ClassAnalysis analysis = new ClassAnalysis(method.getDeclaringClass(), Goal.PURITY, null);
+        List<Operand> passed = analysis.argumentsFor(method);
+        Frame exit = analysis.follow(analysis.type, method.getName(), Type.getMethodDescriptor(method), passed, Map.of());
+        List<Type> before = List.of(Type.getArgumentTypes(method)).subList(0, index);
+        int slot = before.stream().mapToInt(Type::getSize).sum();
+        Operand value = exit == null ? Operand.UNKNOWN : exit.variables().getOrDefault(slot, Operand.UNKNOWN);
+        return passed.indexOf(value) != index && !value.isNull();
+    }
+
+    /** Returns unknown arguments. Kotlin's synthetic code has masks before its last parameter, which select all defaults here. */
+    private List<Operand> argumentsFor(Executable code) {
+        List<Operand> arguments = new ArrayList<>();
+        Stream.generate(this::newArgument).limit(code.getParameterCount()).forEach(arguments::add);
+        int last = arguments.size() - 1;
+        if (code.isSynthetic() && last > 0 && code.getParameterTypes()[last - 1] == int.class) {
+            Collections.fill(arguments.subList(last - Math.ceilDiv(last, Integer.SIZE + 1), last), Operand.of(-1));
+        }
+        return arguments;
+    }
+
+    private Operand newArgument() {
+        Operand argument = new Operand();
+        unassigned.add(argument);
+        return argument;
+    }
+
+    static void readClassFile(Class<?> type, ClassVisitor visitor) throws IOException {
+        try (InputStream file = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
+            new ClassReader(file).accept(visitor, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+        }
     }
 
     /** Returns the values when the method returns, or null if the method cannot be analyzed. */
@@ -88,8 +137,8 @@ final class ClassAnalysis implements Opcodes {
                 return found.equals(name) && foundDescriptor.equals(descriptor) ? method : null;
             }
         };
-        try (InputStream file = owner.getResourceAsStream(ClassUtils.getClassFileName(owner))) {
-            new ClassReader(file).accept(finder, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+        try {
+            readClassFile(owner, finder);
             return method.exit();
         } catch (IOException e) {
             // A generated class has no file.
@@ -100,9 +149,18 @@ final class ClassAnalysis implements Opcodes {
     }
 
     /** Records code that the analysis does not follow, and that may keep or change the operands. */
-    void recordUnknownCode(List<Operand> operands) {
+    void recordUnknownCode(Frame frame, List<Operand> operands) {
         isPure = false;
         operands.forEach(Operand::escape);
+        if (operands.contains(Operand.THIS)) {
+            frame.fields().keySet().removeIf(field -> !Modifier.isFinal(field.getModifiers()));
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // An operand stands for one object.
+    Operand recordLoad(Operand variable) {
+        usesArgument |= variable != Operand.THIS && !variable.isConstant();
+        return variable;
     }
 
     boolean isPure() {
@@ -132,7 +190,7 @@ final class ClassAnalysis implements Opcodes {
         Field field = findField(owner, name);
         Operand read = Operand.UNKNOWN;
         if (field == null) {
-            recordUnknownCode(List.of(value));
+            recordUnknownCode(frame, List.of(value));
         } else if (opcode == GETSTATIC) {
             read = readStatic(field, frame);
         } else if (opcode == GETFIELD) {
@@ -141,9 +199,15 @@ final class ClassAnalysis implements Opcodes {
             isPure &= isOfThis;
         } else if (isOfThis || (opcode == PUTSTATIC && goal == Goal.STATIC_FIELDS)) {
             frame.fields().put(field, value);
+            // An initializer in Kotlin can use the arguments, so only the argument itself is none.
+            boolean isKotlin = KotlinDetector.isKotlinType(field.getDeclaringClass());
+            if (!(isKotlin ? unassigned.remove(value) : usesArgument) && !value.isNull()) {
+                initialized.add(field);
+            }
+            usesArgument = false;
         } else {
             frame.fields().remove(field);
-            recordUnknownCode(List.of(value));
+            recordUnknownCode(frame, List.of(value));
         }
         if (opcode == GETFIELD || opcode == GETSTATIC) {
             frame.push(read);
@@ -180,7 +244,9 @@ final class ClassAnalysis implements Opcodes {
         }
         Map<Field, Operand> assigned = staticFields.get(owner);
         if (assigned == null) {
-            assigned = new ClassAnalysis(owner, Goal.STATIC_FIELDS, this).fieldsAfter("<clinit>", List.of());
+            ClassAnalysis nested = new ClassAnalysis(owner, Goal.STATIC_FIELDS, this);
+            Frame exit = nested.follow(owner, "<clinit>", "()V", List.of(), Map.of());
+            assigned = exit == null ? Map.of() : exit.fields();
             staticFields.put(owner, assigned);
         }
         Object value = assigned.getOrDefault(field, Operand.UNKNOWN).sample();
@@ -206,7 +272,7 @@ final class ClassAnalysis implements Opcodes {
             }
         }
         if (result == null) {
-            recordUnknownCode(operands);
+            recordUnknownCode(frame, operands);
         }
         if (!descriptor.endsWith(")V")) {
             frame.push(result == null ? Operand.UNKNOWN : result);
@@ -226,12 +292,23 @@ final class ClassAnalysis implements Opcodes {
     }
 
     /** Applies a method or another constructor to the fields, and returns its result. Returns null if the code is unknown. */
+    @SuppressWarnings("ReferenceEquality") // An operand stands for one object.
     private @Nullable Operand callOnThis(
             Frame frame, Executable code, String name, String descriptor, List<Operand> operands) {
+        usesArgument &= code instanceof Method;
         if (JdkClasses.isJdkClass(code.getDeclaringClass())) {
-            return code instanceof Constructor && JdkConstants.isPure(code) ? Operand.UNKNOWN : null;
+            if (!JdkConstants.isPure(code)) {
+                recordUnknownCode(frame, operands.subList(1, operands.size()));
+            }
+            // This code sets no field of the subclass.
+            return code instanceof Constructor || name.equals("getClass") ? Operand.UNKNOWN : null;
+        }
+        if (code instanceof Constructor && open.stream().noneMatch(key -> key.endsWith("ConstructorMarker;)V"))) {
+            // Outside Kotlin's code for defaults, a value that one constructor computes for another is an argument.
+            operands.replaceAll(each -> each == Operand.UNKNOWN ? newArgument() : each);
         }
         Frame exit = follow(code.getDeclaringClass(), name, descriptor, operands, frame.fields());
+        usesArgument &= code instanceof Method;
         if (exit == null) {
             return null;
         }

@@ -116,7 +116,7 @@ final class MethodAnalysis extends MethodVisitor implements Opcodes {
 
     private void giveUp(List<Operand> operands) {
         if (isReachable) {
-            analysis.recordUnknownCode(operands);
+            analysis.recordUnknownCode(frame, operands);
         }
     }
 
@@ -161,7 +161,7 @@ final class MethodAnalysis extends MethodVisitor implements Opcodes {
     @Override
     public void visitVarInsn(int opcode, int index) {
         if (opcode <= ALOAD) {
-            frame.push(frame.variables().getOrDefault(index, Operand.UNKNOWN));
+            frame.push(analysis.recordLoad(frame.variables().getOrDefault(index, Operand.UNKNOWN)));
         } else {
             frame.variables().put(index, frame.pop());
         }

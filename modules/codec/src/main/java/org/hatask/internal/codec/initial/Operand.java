@@ -22,6 +22,9 @@ final class Operand {
     /** The object whose constructor is analyzed. */
     static final Operand THIS = new Operand();
 
+    /** The null, zero or false of a field that no code has assigned. */
+    static final Operand UNASSIGNED = of(null);
+
     private interface Recipe {
         @Nullable
         Object create() throws ReflectiveOperationException;
@@ -79,6 +82,10 @@ final class Operand {
 
     boolean isConstant() {
         return recipe != null;
+    }
+
+    boolean isNull() {
+        return isConstant() && sample == null;
     }
 
     /** Returns an instance of the constant for inspection, or null if the value is unknown. */

@@ -1,5 +1,8 @@
 /**
- * Finds the initial values of fields that are missing from the input, because an older version of the class lacked them.
+ * Finds the values of fields and parameters that are missing from the input, because an older version lacked them.
+ *
+ * <p>A field gets the constant that the constructor without arguments leaves in it. Without that constructor, and for a parameter, the
+ * value is null if the declaration allows null and has no <em>initializer</em>: a default that the source code gives it.
  *
  * <p>Only a <em>constant</em> is used: a value that is the same on each node and at each time, such as {@code 1}, an enum
  * constant, {@code Duration.ofDays(3)} or a new empty list. Running the constructor cannot tell a constant from the clock or

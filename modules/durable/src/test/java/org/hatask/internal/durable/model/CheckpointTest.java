@@ -2,6 +2,7 @@ package org.hatask.internal.durable.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -115,7 +116,7 @@ class CheckpointTest {
         assertThat(written).isLessThan(4 * whole.length());
         assertThat(loaded.steps()).containsExactlyEntriesOf(whole.steps());
         assertThat(loaded.text()).isEqualTo(checkpoint.text());
-        assertThat(loaded.length()).isEqualTo(checkpoint.length()).isBetween(whole.length() - 500, whole.length());
+        assertThat(loaded.length()).isEqualTo(checkpoint.length()).isCloseTo(whole.length(), within(5L));
         assertThat(checkpoint.blocks()).allMatch(block -> block.matches("\\{\"steps\":\\{(\"s\\d+\").*\\{\\1:\"\"}}"));
         for (int i = 0; i < 1000; i++) {
             assertThat(loaded.resultOf("s" + i)).isEqualTo(whole.resultOf("s" + i));
