@@ -65,7 +65,7 @@
  * </ul>
  *
  * <p>{@code TransactionResult} refuses to wait for the result before the completion. A direct call never joins the caller's transaction,
- * so {@code TransactionCheck} refuses or logs it.
+ * so {@code TransactionCheck} refuses a transactional task, and {@code TransactionObserver} the transaction of its service.
  *
  * <p>A cancellation joins the same transactions as a submission. See {@code TaskCancellation} in the JDBC module.
  *
