@@ -18,6 +18,7 @@ import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +28,7 @@ import org.springframework.validation.BindException;
 /** Input cannot make a node create, initialize or call a class outside the application's packages and the signature. */
 class FixedClassSetTest {
 
-    record Envelope(Model.Stranger stranger, Model.Client client) {}
+    record Envelope(Model.@Nullable Stranger stranger, Model.@Nullable Client client) {}
 
     public static class WithGetter {
         public String getValue() {
