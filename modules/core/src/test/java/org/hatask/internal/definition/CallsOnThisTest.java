@@ -9,6 +9,7 @@ import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.Limit;
 import org.hatask.MasterOnly;
+import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskKey;
 import org.hatask.internal.execute.Tasks;
@@ -342,6 +343,48 @@ class CallsOnThisTest {
         }
     }
 
+    @HaTask(delivery = Delivery.DURABLE, role = Role.WORKER, requires = "smtp")
+    static class OverloadOfADurableClass {
+        public void send(String address) {
+            send(address, "Hello");
+        }
+
+        public void send(String address, String text) {}
+    }
+
+    @HaTask(role = Role.MASTER, group = "accounts")
+    static class OverloadWithAKey {
+        public void credit(@TaskKey String account) {
+            credit(account, 1);
+        }
+
+        public void credit(@TaskKey String account, int cents) {}
+    }
+
+    static class OverloadWithALimit {
+        @HaTask(name = "greet", delivery = Delivery.DURABLE)
+        public void send() {
+            send("Hello");
+        }
+
+        @HaTask(delivery = Delivery.DURABLE, limit = @Limit(concurrency = 1))
+        public void send(String text) {}
+    }
+
+    static class TaskWithOnlySettings {
+        public void twice() {
+            quote("a");
+        }
+
+        @HaTask(delivery = Delivery.DURABLE, role = Role.MASTER)
+        public void later() {
+            quote("b");
+        }
+
+        @HaTask(retry = @Retry(maxAttempts = 3), timeout = "5s", slots = 2)
+        public void quote(@TaskKey String share) {}
+    }
+
     static class TaskForAnyNode extends Desk {
         public void twice() {
             anywhere();
@@ -474,6 +517,10 @@ class CallsOnThisTest {
                 TaskWithHelper.class,
                 DelegatingOverload.class,
                 ScheduledOverload.class,
+                OverloadOfADurableClass.class,
+                OverloadWithAKey.class,
+                OverloadWithALimit.class,
+                TaskWithOnlySettings.class,
                 TaskForAnyNode.class,
                 Replaced.class,
                 LoadsItsCache.class,
