@@ -48,7 +48,8 @@ class OpenInViewCheckTest {
         runner.withBean(bean)
                 .run(context -> assertThat(context)
                         .getFailure()
-                        .hasMessageContainingAll("spring.jpa.open-in-view=false", "lazy loading", "reload", "@Version"));
+                        .hasMessageContainingAll(
+                                "spring.jpa.open-in-view=false", "lazy loading", "reload", "@Version"));
     }
 
     @Test

@@ -71,7 +71,10 @@ final class JsonNodeShape extends Shape {
             getters.put("BOOLEAN", node.getMethod("booleanValue"));
             getters.put("BINARY", node.getMethod("binaryValue"));
             getters.put("OBJECT", node.getMethod("properties"));
-            getters.put("POJO", Class.forName(type.getPackageName() + ".POJONode", true, node.getClassLoader()).getMethod("getPojo"));
+            getters.put(
+                    "POJO",
+                    Class.forName(type.getPackageName() + ".POJONode", true, node.getClassLoader())
+                            .getMethod("getPojo"));
             this.getNodeType = node.getMethod("getNodeType");
             this.set = type.getMethod("objectNode").getReturnType().getMethod("set", String.class, node);
             this.add = type.getMethod("arrayNode").getReturnType().getMethod("add", node);

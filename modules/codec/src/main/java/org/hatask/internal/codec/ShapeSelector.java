@@ -41,7 +41,6 @@ final class ShapeSelector implements Shapes {
     private final Map<DeclaredType, ValuePosition> positions = new ConcurrentHashMap<>();
     private final @Nullable HibernateShapes hibernate;
 
-
     ShapeSelector(ApplicationBeans beans) {
         this.hibernate = HAS_HIBERNATE ? new HibernateShapes(this, beans::ofType) : null;
     }

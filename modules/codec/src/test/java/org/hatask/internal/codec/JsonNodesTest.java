@@ -51,13 +51,18 @@ class JsonNodesTest {
             case 8 -> new Trees(JACKSON_2.numberNode(number / 7f), JACKSON_3.numberNode(number / 7f));
             case 9 -> new Trees(JACKSON_2.numberNode(number / 7d), JACKSON_3.numberNode(number / 7d));
             case 10 -> new Trees(JACKSON_2.numberNode(decimal), JACKSON_3.numberNode(decimal));
-            case 11 -> new Trees(JACKSON_2.numberNode(decimal.toBigInteger()), JACKSON_3.numberNode(decimal.toBigInteger()));
+            case 11 ->
+                new Trees(JACKSON_2.numberNode(decimal.toBigInteger()), JACKSON_3.numberNode(decimal.toBigInteger()));
             case 12, 13, 14, 15 -> {
                 Trees first = generate(random, depth - 1);
                 Trees second = generate(random, depth - 1);
                 yield new Trees(
                         JACKSON_2.arrayNode().add(first.two()).add(second.two()).add(first.two()),
-                        JACKSON_3.arrayNode().add(first.three()).add(second.three()).add(first.three()));
+                        JACKSON_3
+                                .arrayNode()
+                                .add(first.three())
+                                .add(second.three())
+                                .add(first.three()));
             }
             default -> {
                 Trees child = generate(random, depth - 1);

@@ -139,7 +139,11 @@ class MissingFieldsTest {
 
     @NullMarked
     static class Marked {
-        record Inner(String title, @Nullable String note, String @Nullable [] names, @Nullable String[] parts) {}
+        record Inner(
+                String title,
+                @Nullable String note,
+                String @Nullable [] names,
+                @Nullable String[] parts) {}
 
         @NullUnmarked
         record Unmarked(String note) {}
@@ -191,12 +195,18 @@ class MissingFieldsTest {
     void aFieldGetsOnlyTheConstantThatTheConstructorWithoutArgumentsLeaves() throws Exception {
         assertThat(withoutEachField(new Bean()))
                 .isEqualTo(Map.of(
-                        "copies", "1",
-                        "count", "0",
-                        "note", "null",
-                        "kind", REFUSED,
-                        "at", REFUSED,
-                        "sometimes", REFUSED));
+                        "copies",
+                        "1",
+                        "count",
+                        "0",
+                        "note",
+                        "null",
+                        "kind",
+                        REFUSED,
+                        "at",
+                        REFUSED,
+                        "sometimes",
+                        REFUSED));
         assertThat(withoutEachField(new Configured()))
                 .isEqualTo(Map.of("trays", "[]", "copies", REFUSED, "sides", REFUSED));
         assertThat(withoutEachField(new Event())).isEqualTo(Map.of("count", "0"));
@@ -241,7 +251,8 @@ class MissingFieldsTest {
     void exceptionsAndTheClassesOfLibrariesAreTolerant() throws Exception {
         StateFormat.Values values = values(Failure.class).with(Policy.REFUSE);
         String failure = new String(values.write(new Failure(7, new Plain(2, 3, "a", null))), UTF_8);
-        byte[] older = failure.replace("\"code\":7,", "").replace("\"copies\":2,", "").getBytes(UTF_8);
+        byte[] older =
+                failure.replace("\"code\":7,", "").replace("\"copies\":2,", "").getBytes(UTF_8);
 
         assertThat((Failure) values.read(older, null)[0])
                 .extracting(read -> read.code, read -> read.detail.copies())

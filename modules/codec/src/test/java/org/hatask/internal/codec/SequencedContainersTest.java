@@ -99,7 +99,8 @@ class SequencedContainersTest {
         Object wrapped = Collections.unmodifiableSequencedMap(headers);
 
         assertThat(((Map<?, ?>) copy(Map.class, wrapped)).get("ACCEPT")).isEqualTo(1);
-        assertThat(((Map<?, ?>) copy(SequencedMap.class, wrapped)).get("ACCEPT")).isEqualTo(1);
+        assertThat(((Map<?, ?>) copy(SequencedMap.class, wrapped)).get("ACCEPT"))
+                .isEqualTo(1);
         // A descending view does not show its comparator.
         assertThatThrownBy(() -> copy(SequencedMap.class, Collections.unmodifiableSequencedMap(headers.reversed())))
                 .hasMessageContaining("ignores the case");

@@ -179,7 +179,8 @@ public class TaskCodec {
                 }
                 // The message of the failure may contain data, which the status must not show.
                 String type = failure.getClass().getName();
-                throw unreadable(task, kind, e.getMessage() + ", and the migration threw " + type + remedy(task, e), failure);
+                throw unreadable(
+                        task, kind, e.getMessage() + ", and the migration threw " + type + remedy(task, e), failure);
             }
         }
     }
@@ -189,7 +190,9 @@ public class TaskCodec {
             return ". Run a version that can read the value, or convert it in a TaskMigration bean";
         }
         return ". Run a version that has the field. If the task is right without it, remove it in a TaskMigration bean"
-                + (refused.removal() == null ? "" : ": if (task.equals(\"" + task + "\")) { " + refused.removal() + " }");
+                + (refused.removal() == null
+                        ? ""
+                        : ": if (task.equals(\"" + task + "\")) { " + refused.removal() + " }");
     }
 
     private static CodecException unreadable(String task, Kind kind, String explanation, Exception cause) {

@@ -211,7 +211,8 @@ public final class Dispatcher implements AutoCloseable {
             ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
             String context = executor.callerContext().capture(task.name());
             reservation.resize(snapshot.size() + context.length());
-            TaskContext callingTask = transactions.isEmpty() ? null : TaskContext.find().orElse(null);
+            TaskContext callingTask =
+                    transactions.isEmpty() ? null : TaskContext.find().orElse(null);
             return new Input(taskId, snapshot, context, transactions, callingTask, depth, reservation);
         } catch (Throwable e) {
             reservation.close();

@@ -172,8 +172,7 @@ class ChangedValuesTest {
         Parcel parcel = new Parcel(new Address("a", null));
 
         assertThat(call("letter", "parcel", new Letter(null, new Street("a")))).containsExactly(parcel);
-        assertThat(read("parcel", "{'item':{'weight':0,'to':{'street':'a'}}}"))
-                .containsExactly(parcel);
+        assertThat(read("parcel", "{'item':{'weight':0,'to':{'street':'a'}}}")).containsExactly(parcel);
     }
 
     @Test
@@ -186,8 +185,9 @@ class ChangedValuesTest {
     @Test
     void theMessageHasTheLineThatRemovesTheField() {
         String street = Street.class.getName();
-        String json = "{'stops':{'.type':'java.util.ArrayList','.value':[{'.type':'%s','street':'a','city':'s3cret'},{'.type':'%s','street':'b','city':'Rome'}]}}"
-                .formatted(street, Address.class.getName());
+        String json =
+                "{'stops':{'.type':'java.util.ArrayList','.value':[{'.type':'%s','street':'a','city':'s3cret'},{'.type':'%s','street':'b','city':'Rome'}]}}"
+                        .formatted(street, Address.class.getName());
 
         assertUnreadable(() -> readStored("tour", json), """
                 bean: if (task.equals("bean.tour")) { if (stored.get("stops") instanceof List<?> v1) for (Object e1 : v1) \
@@ -195,14 +195,16 @@ class ChangedValuesTest {
 
         migrate(stored -> {
             if (stored.get("stops") instanceof List<?> v1)
-                for (Object e1 : v1) if (e1 instanceof Map<?, ?> v2 && street.equals(v2.get(".type"))) v2.remove("city");
+                for (Object e1 : v1)
+                    if (e1 instanceof Map<?, ?> v2 && street.equals(v2.get(".type"))) v2.remove("city");
         });
         assertThat(readStored("tour", json)).containsExactly(List.of(new Street("a"), new Address("b", "Rome")));
     }
 
     @Test
     void aForgedNameIsNotPrinted() {
-        assertUnreadable(() -> readStored("plain", "{'to':{'street':'a','\\');s3cret(':1}}"), "a field is not declared");
+        assertUnreadable(
+                () -> readStored("plain", "{'to':{'street':'a','\\');s3cret(':1}}"), "a field is not declared");
     }
 
     @Test
@@ -326,12 +328,9 @@ class ChangedValuesTest {
         byte[] json = codec.writeCheckpoint(task("move"), new Price(1999));
         byte[] moved = new String(json, UTF_8).replace("org.hatask", "com.gone").getBytes(UTF_8);
 
-        assertThat(codec.readCheckpoint(task("move"), json, Cost.class))
-                .isEqualTo(new Cost(1999));
-        assertThat(codec.readCheckpoint(task("move"), moved, Cost.class))
-                .isEqualTo(new Cost(1999));
-        assertUnreadable(
-                () -> codec.readCheckpoint(task("move"), json, Amount.class), "checkpoint.value");
+        assertThat(codec.readCheckpoint(task("move"), json, Cost.class)).isEqualTo(new Cost(1999));
+        assertThat(codec.readCheckpoint(task("move"), moved, Cost.class)).isEqualTo(new Cost(1999));
+        assertUnreadable(() -> codec.readCheckpoint(task("move"), json, Amount.class), "checkpoint.value");
     }
 
     @Test

@@ -157,8 +157,7 @@ class TaskCodecTest {
             assertThat(codec.readArguments(task, arguments)).hasSize(1);
             assertThat(codec.readResult(task, result)).isInstanceOf(Note.class);
             assertThatExceptionOfType(CodecException.class)
-                    .isThrownBy(
-                            () -> codec.readStoredArguments(task, new String(arguments, StandardCharsets.UTF_8)))
+                    .isThrownBy(() -> codec.readStoredArguments(task, new String(arguments, StandardCharsets.UTF_8)))
                     .withMessageContaining("names an array that is not in the data");
             assertThatExceptionOfType(TaskResultException.class)
                     .isThrownBy(() -> codec.readStoredResult(task, new String(result, StandardCharsets.UTF_8)))
@@ -226,8 +225,7 @@ class TaskCodecTest {
 
     @Test
     void theSizeOfAMessageDoesNotLimitAStoredValue() {
-        TaskCodec withLargeStore =
-                new TaskCodec(64 * 1024, 200_000, List.of(), value -> false, List.of());
+        TaskCodec withLargeStore = new TaskCodec(64 * 1024, 200_000, List.of(), value -> false, List.of());
         TaskDefinition store = Tasks.of(Desk.class, "store");
         Note large = new Note("€".repeat(199_000));
 
@@ -238,8 +236,7 @@ class TaskCodecTest {
 
         assertThat(withLargeStore.readStoredArguments(store, arguments)).containsExactly(large);
         assertThat(withLargeStore.readStoredResult(store, result)).isEqualTo(large);
-        assertThat(withLargeStore.readCheckpoint(store, checkpoint, Note.class))
-                .isEqualTo(large);
+        assertThat(withLargeStore.readCheckpoint(store, checkpoint, Note.class)).isEqualTo(large);
     }
 
     @Test
@@ -292,12 +289,10 @@ class TaskCodecTest {
                 .isEqualTo(trade);
         assertThat(codec.readCheckpoint(book, codec.writeCheckpoint(book, 7), Integer.class))
                 .isEqualTo(7);
-        assertThat((Object) codec.readCheckpoint(
-                        book, codec.writeCheckpoint(book, List.of(7L)), List.class))
+        assertThat((Object) codec.readCheckpoint(book, codec.writeCheckpoint(book, List.of(7L)), List.class))
                 .isEqualTo(List.of(7L));
         assertThatExceptionOfType(CodecException.class)
-                .isThrownBy(() ->
-                        codec.readCheckpoint(book, codec.writeCheckpoint(book, "x"), Trade.class));
+                .isThrownBy(() -> codec.readCheckpoint(book, codec.writeCheckpoint(book, "x"), Trade.class));
     }
 
     @Test

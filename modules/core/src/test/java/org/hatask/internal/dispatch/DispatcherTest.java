@@ -169,8 +169,8 @@ class DispatcherTest {
         cluster.setMembers(List.of(), OperatorCommands.NONE);
         answer.complete(new Outcome.Succeeded(null));
         fitness.unhealthy.add("n2");
-        CompletableFuture<Void> call = CompletableFuture.runAsync(
-                () -> assertThatNoException().isThrownBy(() -> dispatcher.call(task("evict"), new Object[0], Set.of())));
+        CompletableFuture<Void> call = CompletableFuture.runAsync(() ->
+                assertThatNoException().isThrownBy(() -> dispatcher.call(task("evict"), new Object[0], Set.of())));
         await().until(() -> !recorder.events.isEmpty());
 
         cluster.setMembers(List.of(self, node("n2"), node("n3")), OperatorCommands.NONE);

@@ -135,7 +135,7 @@ public final class StandIns {
     }
 
     /** Reads the first key of a clone, because the map has no getter for its order. */
-    @SuppressWarnings("unchecked") // The clone is discarded.
+    @SuppressWarnings({"unchecked", "NonApiType"}) // The clone is discarded, and only this class has an access order.
     private static boolean isInAccessOrder(LinkedHashMap<?, ?> map) {
         LinkedHashMap<Object, Object> clone = (LinkedHashMap<Object, Object>) map.clone();
         // A subclass could pass an added key to its own code, such as a listener for evictions.

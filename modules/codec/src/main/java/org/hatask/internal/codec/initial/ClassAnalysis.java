@@ -85,7 +85,8 @@ final class ClassAnalysis implements Opcodes {
     static boolean replacesArgument(Method method, int index) {
         ClassAnalysis analysis = new ClassAnalysis(method.getDeclaringClass(), Goal.PURITY, null);
         List<Operand> passed = analysis.argumentsFor(method);
-        Frame exit = analysis.follow(analysis.type, method.getName(), Type.getMethodDescriptor(method), passed, Map.of());
+        Frame exit =
+                analysis.follow(analysis.type, method.getName(), Type.getMethodDescriptor(method), passed, Map.of());
         List<Type> before = List.of(Type.getArgumentTypes(method)).subList(0, index);
         int slot = before.stream().mapToInt(Type::getSize).sum();
         Operand value = exit == null ? Operand.UNKNOWN : exit.variables().getOrDefault(slot, Operand.UNKNOWN);

@@ -72,7 +72,8 @@ final class Nullability extends ClassVisitor {
         Stream<Class<?>> classes = Stream.iterate(owner, Objects::nonNull, Class::getEnclosingClass);
         return Stream.of(Stream.of(member), classes, Stream.of(owner.getPackage(), owner.getModule()))
                 .<AnnotatedElement>flatMap(scopes -> scopes)
-                .filter(each -> each.isAnnotationPresent(NullMarked.class) != each.isAnnotationPresent(NullUnmarked.class))
+                .filter(each ->
+                        each.isAnnotationPresent(NullMarked.class) != each.isAnnotationPresent(NullUnmarked.class))
                 .limit(1)
                 .anyMatch(each -> each.isAnnotationPresent(NullMarked.class));
     }

@@ -18,6 +18,8 @@ import java.util.LinkedList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.PriorityQueue;
 import java.util.Properties;
 import java.util.Set;
@@ -150,13 +152,21 @@ public final class JdkContainers {
                 addView("unmodifiableMap", Map.of(), LinkedHashMap::new, Collections::unmodifiableMap),
                 Collections.emptyMap(),
                 Collections.singletonMap(0, 0));
-        addView("unmodifiableSortedSet", (Collection<Object>) NO_ELEMENTS, JdkContainers::sortedSet, Collections::unmodifiableSortedSet);
+        addView(
+                "unmodifiableSortedSet",
+                (Collection<Object>) NO_ELEMENTS,
+                JdkContainers::sortedSet,
+                Collections::unmodifiableSortedSet);
         addView(
                 "unmodifiableNavigableSet",
                 NO_ELEMENTS,
                 TreeSet::new,
                 set -> Collections.unmodifiableNavigableSet(set));
-        addView("unmodifiableSortedMap", (Map<Object, Object>) NO_ENTRIES, JdkContainers::sortedMap, Collections::unmodifiableSortedMap);
+        addView(
+                "unmodifiableSortedMap",
+                (Map<Object, Object>) NO_ENTRIES,
+                JdkContainers::sortedMap,
+                Collections::unmodifiableSortedMap);
         addView("unmodifiableNavigableMap", NO_ENTRIES, TreeMap::new, map -> Collections.unmodifiableNavigableMap(map));
     }
 
@@ -270,14 +280,14 @@ public final class JdkContainers {
     }
 
     /** Copies a sorted set, or a wrapper of one. */
-    private static TreeSet<Object> sortedSet(Collection<Object> elements) {
+    private static NavigableSet<Object> sortedSet(Collection<Object> elements) {
         TreeSet<Object> copy = new TreeSet<>(StandIns.comparator(elements));
         copy.addAll(elements);
         return copy;
     }
 
     /** Copies a sorted map, or a wrapper of one. */
-    private static TreeMap<Object, Object> sortedMap(Map<Object, Object> entries) {
+    private static NavigableMap<Object, Object> sortedMap(Map<Object, Object> entries) {
         TreeMap<Object, Object> copy = new TreeMap<>(StandIns.comparator(entries));
         copy.putAll(entries);
         return copy;

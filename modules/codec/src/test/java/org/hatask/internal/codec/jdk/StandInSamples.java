@@ -87,7 +87,8 @@ import org.springframework.core.io.ByteArrayResource;
 import org.springframework.util.LinkedCaseInsensitiveMap;
 
 /** Generates values of each JDK type that the codec takes apart, including those that have no faithful copy. */
-@SuppressWarnings({"JdkObsolete", "JavaUtilDate"}) // Applications may use these types.
+// Applications may use these types.
+@SuppressWarnings({"JdkObsolete", "JavaUtilDate", "IdentityHashMapUsage", "UnnecessaryStringBuilder"})
 final class StandInSamples {
 
     /** The keys of the containers. Some of them differ only in case. */
@@ -174,7 +175,8 @@ final class StandInSamples {
         add(random.longs(random.nextInt(3)).summaryStatistics());
         add(random.doubles(random.nextInt(3)).summaryStatistics());
         add(new SimpleEntry<>(word(), 1), new SimpleImmutableEntry<>(word(), 1), Map.entry(word(), 1));
-        odd.add(DoubleStream.of(Double.NEGATIVE_INFINITY, Double.POSITIVE_INFINITY).summaryStatistics());
+        odd.add(DoubleStream.of(Double.NEGATIVE_INFINITY, Double.POSITIVE_INFINITY)
+                .summaryStatistics());
     }
 
     private void addCollections() {
@@ -193,7 +195,9 @@ final class StandInSamples {
         add(fill(new TreeSet<>(order())), Collections.unmodifiableSortedSet(sorted));
         add(Collections.unmodifiableNavigableSet(sorted), Collections.unmodifiableSet(sorted));
         add(Collections.unmodifiableSequencedSet(sorted), Collections.unmodifiableCollection(sorted));
-        add(Collections.synchronizedSet(new TreeSet<>(sorted)), fill(new TreeSet<String>()).reversed());
+        add(
+                Collections.synchronizedSet(new TreeSet<>(sorted)),
+                fill(new TreeSet<String>()).reversed());
         add(Collections.checkedSet(new TreeSet<>(sorted), String.class));
         odd.addAll(List.of(
                 new PriorityBlockingQueue<>(words),
@@ -216,15 +220,20 @@ final class StandInSamples {
         add(new ConcurrentHashMap<>(map), fill(new ConcurrentSkipListMap<>(order())), new WeakHashMap<>(map));
         add(new EnumMap<>(Map.of(pick(DayOfWeek.values()), 1)), fill(new LinkedCaseInsensitiveMap<>()));
         add(new IdentityHashMap<>(Map.of(pick(DayOfWeek.values()), DayOfWeek.MONDAY)));
-        add(Collections.unmodifiableMap(map), fill(new LinkedHashMap<>()).keySet(), new LinkedHashMap<>(map).reversed());
+        add(
+                Collections.unmodifiableMap(map),
+                fill(new LinkedHashMap<>()).keySet(),
+                new LinkedHashMap<>(map).reversed());
         TreeMap<String, String> sorted = fill(new TreeMap<>(order()));
         add(new TreeMap<>(sorted), Collections.unmodifiableSortedMap(sorted), Collections.unmodifiableMap(sorted));
         add(Collections.unmodifiableNavigableMap(sorted), Collections.unmodifiableSequencedMap(sorted));
-        add(Collections.synchronizedMap(new TreeMap<>(sorted)), Collections.unmodifiableMap(sorted).entrySet());
-        add(Collections.unmodifiableMap(sorted).keySet(), Collections.unmodifiableMap(sorted).values());
-        odd.addAll(List.of(
-                fill(new LinkedHashMap<>(16, 0.75f, true)),
-                new IdentityHashMap<>(map).keySet()));
+        add(
+                Collections.synchronizedMap(new TreeMap<>(sorted)),
+                Collections.unmodifiableMap(sorted).entrySet());
+        add(
+                Collections.unmodifiableMap(sorted).keySet(),
+                Collections.unmodifiableMap(sorted).values());
+        odd.addAll(List.of(fill(new LinkedHashMap<>(16, 0.75f, true)), new IdentityHashMap<>(map).keySet()));
     }
 
     private void add(Object... values) {

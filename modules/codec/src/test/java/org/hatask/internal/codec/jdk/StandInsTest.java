@@ -54,7 +54,9 @@ class StandInsTest {
         List<JdkType> generated = new StandInSamples(0)
                 .ordinary.stream().map(value -> JdkTypes.of(value.getClass())).toList();
 
-        assertThat(generated).containsAll(JdkValues.all()).containsAll(JdkContainers.all().values());
+        assertThat(generated)
+                .containsAll(JdkValues.all())
+                .containsAll(JdkContainers.all().values());
     }
 
     @Test
@@ -83,8 +85,11 @@ class StandInsTest {
         String description = "seed " + seed + ": " + value.getClass().getName() + " " + value;
         softly.assertThatCode(() -> {
                     Object copy = anyValue.read(written, null)[0];
-                    boolean hasEquals = value.getClass().getMethod("equals", Object.class).getDeclaringClass() != Object.class;
-                    assertThat(!hasEquals || value.equals(copy)).as("equal to " + copy).isTrue();
+                    boolean hasEquals =
+                            value.getClass().getMethod("equals", Object.class).getDeclaringClass() != Object.class;
+                    assertThat(!hasEquals || value.equals(copy))
+                            .as("equal to " + copy)
+                            .isTrue();
                     assertThat(behaviour(copy)).isEqualTo(behaviour(value));
                     if (keys(value).spliterator().hasCharacteristics(Spliterator.ORDERED)) {
                         assertThat(keys(copy).toArray()).isEqualTo(keys(value).toArray());
@@ -107,10 +112,14 @@ class StandInsTest {
     private static Object behaviour(Object value) {
         return switch (value) {
             case Pattern pattern ->
-                List.of(pattern.pattern(), pattern.flags(), WORDS.stream().map(pattern.asPredicate()::test).toList());
+                List.of(
+                        pattern.pattern(),
+                        pattern.flags(),
+                        WORDS.stream().map(pattern.asPredicate()::test).toList());
             case Queue<?> queue -> behaviour((Queue<Object>) queue);
             case Map<?, ?> map -> WORDS.stream().map(map::get).toList();
-            case Collection<?> collection -> WORDS.stream().map(collection::contains).toList();
+            case Collection<?> collection ->
+                WORDS.stream().map(collection::contains).toList();
             case Calendar calendar -> List.of(calendar.getTimeZone().getID(), calendar.get(Calendar.WEEK_OF_YEAR));
             case TimeZone zone -> zone.getID();
             case Comparator<?> order -> order;
@@ -142,7 +151,8 @@ class StandInsTest {
 
     @Test
     void aSetThatALibraryHasSortedAndWrappedArrives() throws IOException {
-        var authorities = User.withUsername("ada").password("").roles("B", "A").build().getAuthorities();
+        var authorities =
+                User.withUsername("ada").password("").roles("B", "A").build().getAuthorities();
 
         assertThat(values(UserRoles.class).read(values(UserRoles.class).write(new UserRoles(authorities)), null)[0])
                 .hasToString("UserRoles[roles=[ROLE_A, ROLE_B]]");
@@ -176,6 +186,7 @@ class StandInsTest {
     }
 
     @Test
+    @SuppressWarnings("IdentityHashMapUsage") // The map only gets its content from another one.
     void anIdentityMapStillFindsAMutableKey() throws IOException {
         Object key = new ArrayList<>(List.of("a"));
 

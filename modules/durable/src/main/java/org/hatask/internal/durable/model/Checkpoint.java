@@ -322,7 +322,8 @@ public final class Checkpoint {
     private String stepVersionsJson() {
         return steps.isEmpty()
                 ? ""
-                : ",\"stepVersions\":{" + TaskJson.toJson(steps.keySet().iterator().next()) + ":\"\"}";
+                : ",\"stepVersions\":{"
+                        + TaskJson.toJson(steps.keySet().iterator().next()) + ":\"\"}";
     }
 
     private String text(String beforeSteps) {

@@ -33,8 +33,7 @@ final class RollbackRule {
      * @return the success of the attempt; null if the method has returned a future that has not succeeded
      */
     static Outcome.@Nullable Succeeded afterReturn(
-            TransactionalCall call, @Nullable Object returned, Runnable onPending)
-            throws InterruptedException {
+            TransactionalCall call, @Nullable Object returned, Runnable onPending) throws InterruptedException {
         try {
             call.requireNotStopped();
         } catch (CancellationException stopped) {

@@ -26,7 +26,8 @@ public final class RunWithoutStore implements TransactionHook {
             RollbackRule.afterException(call, e);
             throw e;
         }
-        RollbackRule.afterReturn(call, returned, () -> RollbackRule.unlessRolledBack(() -> committedBeforeResult = true));
+        RollbackRule.afterReturn(
+                call, returned, () -> RollbackRule.unlessRolledBack(() -> committedBeforeResult = true));
         return returned;
     }
 }

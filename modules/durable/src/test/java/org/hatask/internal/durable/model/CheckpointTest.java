@@ -25,8 +25,7 @@ class CheckpointTest {
     private void startAttempt(int newSteps) {
         task = task.claimedBy(new Lease("w.1", "n1"), NOW, 0, NodeLoss.RERUN);
         for (int i = 0; i < newSteps; i++) {
-            Checkpoint.Change step = new Checkpoint.Change(
-                    task.attempt() + "/" + i, "[]", new Checkpoint.Range(0, 0));
+            Checkpoint.Change step = new Checkpoint.Change(task.attempt() + "/" + i, "[]", new Checkpoint.Range(0, 0));
             String text = checkpoint.with(List.of(step), task).text();
             checkpoint = new Checkpoint(new JournalStore.Entry(task, JournalStore.Kind.CHECKPOINT, text, 0));
         }
@@ -64,8 +63,7 @@ class CheckpointTest {
     }
 
     private void save(@Nullable String step) {
-        Checkpoint.Change change =
-                new Checkpoint.Change(step, "[1]", new Checkpoint.Range(0, 0));
+        Checkpoint.Change change = new Checkpoint.Change(step, "[1]", new Checkpoint.Range(0, 0));
         load(checkpoint.with(List.of(change), task).text());
     }
 
@@ -90,10 +88,8 @@ class CheckpointTest {
     }
 
     private static List<Checkpoint.Change> step(int number, int length) {
-        return List.of(new Checkpoint.Change(
-                "s" + number,
-                "[\"" + "x".repeat(length) + "\"]",
-                new Checkpoint.Range(0, 0)));
+        return List.of(
+                new Checkpoint.Change("s" + number, "[\"" + "x".repeat(length) + "\"]", new Checkpoint.Range(0, 0)));
     }
 
     private Checkpoint loadWith(List<String> blocks) {

@@ -23,8 +23,7 @@ class AttemptTransactionsTest {
     }
 
     private long unchangedMillis(String value) {
-        Checkpoint.Change change =
-                new Checkpoint.Change(null, value, new Checkpoint.Range(0, 0));
+        Checkpoint.Change change = new Checkpoint.Change(null, value, new Checkpoint.Range(0, 0));
         return attempt.toEntry(new Checkpoint().with(List.of(change), claim.record()))
                 .unchangedMillis();
     }

@@ -53,9 +53,10 @@ public final class Markers {
 
     static boolean delete(SqlSession session, TaskRecord task) throws SQLException {
         if (session.update(DELETE, keyOf(task)) == 0) {
-            throw new ConcurrencyFailureException("The database has rolled back the transaction of task " + task
-                    + ", for example after a deadlock, but the method has continued. Its later changes are rolled back too."
-                    + " Do not catch or retry such an exception inside the transaction; give the task a retry instead.");
+            throw new ConcurrencyFailureException(
+                    "The database has rolled back the transaction of task " + task
+                            + ", for example after a deadlock, but the method has continued. Its later changes are rolled back too."
+                            + " Do not catch or retry such an exception inside the transaction; give the task a retry instead.");
         }
         return true;
     }

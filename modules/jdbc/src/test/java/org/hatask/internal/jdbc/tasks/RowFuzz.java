@@ -195,10 +195,7 @@ class RowFuzz {
             CONTEXT.restoreFromStore(TASK, context.values());
         }
         CONTEXT.clear();
-        decode(
-                task.arguments(),
-                json -> Tasks.CODEC
-                        .readStoredArguments(TASK, new String(json, UTF_8))[0]);
+        decode(task.arguments(), json -> Tasks.CODEC.readStoredArguments(TASK, new String(json, UTF_8))[0]);
         decode(task.result(), json -> Tasks.CODEC.readStoredResult(TASK, new String(json, UTF_8)));
         decode(task.result(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class));
         decode(

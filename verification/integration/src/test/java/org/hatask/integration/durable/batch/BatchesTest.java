@@ -247,7 +247,8 @@ class BatchesTest {
     @Test
     void aThreadThatAnEarlierBatchHasStartedDoesNotFailAnEmptyBatch() {
         try (ExecutorService shared = Executors.newSingleThreadExecutor()) {
-            tasks.batch("sum", () -> CompletableFuture.runAsync(() -> {}, shared).join());
+            tasks.batch(
+                    "sum", () -> CompletableFuture.runAsync(() -> {}, shared).join());
 
             String id = tasks.batch(
                     "close",
@@ -658,8 +659,8 @@ class BatchesTest {
                 .hasMessageContainingAll("cannot join", "durable task");
         String joined = own.execute(_ -> foreign.execute(_ -> tasks.batch("close", () -> submitParts(tasks, 1))));
         CompletableFuture<String> afterCommit = new CompletableFuture<>();
-        foreign.executeWithoutResult(
-                _ -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+        foreign.executeWithoutResult(_ ->
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                     @Override
                     public void afterCommit() {
                         afterCommit.complete(tasks.batch("close", () -> submitParts(tasks, 3)));

@@ -84,7 +84,7 @@ abstract class MarkedCommitBoundaryTest extends ServerCommitBoundaryTest {
                     crashOnce();
                 }),
                 new Case("a rollback to a savepoint", "plain", SUCCEEDED, "a", () -> {
-                    catchThrowable(() -> in("jdbc", PROPAGATION_NESTED, () -> {
+                    Throwable _ = catchThrowable(() -> in("jdbc", PROPAGATION_NESTED, () -> {
                         page(0);
                         crash();
                     }));

@@ -88,7 +88,7 @@ class ServiceTransactionTest {
         }
 
         public void creditQuietly() {
-            catchThrowable(node.getBean(Ledger.class)::credit);
+            Throwable _ = catchThrowable(node.getBean(Ledger.class)::credit);
         }
 
         public CompletableFuture<Void> creditLater() {
@@ -106,7 +106,7 @@ class ServiceTransactionTest {
 
         @HaTask(retry = @Retry(maxAttempts = 3))
         public void delegateQuietly() {
-            catchThrowable(node.getBean(Bank.class)::credit);
+            Throwable _ = catchThrowable(node.getBean(Bank.class)::credit);
         }
 
         public void delegateToTransactionalTask() {
@@ -185,16 +185,20 @@ class ServiceTransactionTest {
         HaTestNode node = cluster.node(caller);
         Bank bank = node.bean(Bank.class);
 
-        in(node.context(), BOOKS, PROPAGATION_REQUIRED, () -> List.<Runnable>of(
-                        bank::credit,
-                        () -> bank.creditIn(BOOKS),
-                        () -> bank.creditIn("twin"),
-                        bank::creditQuietly,
-                        () -> bank.creditLater().join(),
-                        () -> bank.creditReactively().block(),
-                        bank::creditEverywhere,
-                        bank::delegateToTransactionalTask)
-                .forEach(ServiceTransactionTest::assertRefused));
+        in(
+                node.context(),
+                BOOKS,
+                PROPAGATION_REQUIRED,
+                () -> List.<Runnable>of(
+                                bank::credit,
+                                () -> bank.creditIn(BOOKS),
+                                () -> bank.creditIn("twin"),
+                                bank::creditQuietly,
+                                () -> bank.creditLater().join(),
+                                () -> bank.creditReactively().block(),
+                                bank::creditEverywhere,
+                                bank::delegateToTransactionalTask)
+                        .forEach(ServiceTransactionTest::assertRefused));
 
         assertThat(STARTS).hasValue(1);
         assertThat(bank.count()).isZero();
