@@ -16,20 +16,6 @@ import reactor.util.context.ContextView;
  */
 public interface CallerContext {
 
-    /** Propagates nothing. */
-    CallerContext NONE = new CallerContext() {
-        @Override
-        public String capture(String taskName) {
-            return "";
-        }
-
-        @Override
-        public void restore(String captured) {}
-
-        @Override
-        public void clear() {}
-    };
-
     /** The maximum length of the serialized values without the user, in characters. */
     int MAX_LENGTH = 8000;
 

@@ -37,7 +37,7 @@ import org.hatask.internal.balance.NodeLoads;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Callbacks;
@@ -154,11 +154,11 @@ class CallMemoryTest {
                 () -> 0,
                 () -> self,
                 new TaskInvoker(
-                        new TaskProxies(new StaticListableBeanFactory(Map.of("bean", new Desk()))), CallerContext.NONE),
+                        new TaskProxies(new StaticListableBeanFactory(Map.of("bean", new Desk()))), new NoContext()),
                 System::nanoTime,
                 new RunningAttempts(System::nanoTime),
                 TaskObserver.NONE,
-                CallerContext.NONE,
+                new NoContext(),
                 new ArgumentChanges(CODEC, System::nanoTime),
                 () -> false,
                 new IdleSleep(),
@@ -176,7 +176,7 @@ class CallMemoryTest {
                         new RetryBudget(1, 1000, System::nanoTime)),
                 WaitRules.of(cluster, transport, PATIENCE, false),
                 new NodeLoads(() -> self, executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
-                new Callbacks(callbackThreads, getClass().getClassLoader(), CallerContext.NONE, TaskObserver.NONE),
+                new Callbacks(callbackThreads, getClass().getClassLoader(), new NoContext(), TaskObserver.NONE),
                 TaskObserver.NONE,
                 new ValueCopier(CODEC),
                 HEAP);

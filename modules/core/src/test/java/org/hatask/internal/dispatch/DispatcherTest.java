@@ -35,7 +35,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Callbacks;
@@ -101,11 +101,11 @@ class DispatcherTest {
                 () -> 0,
                 () -> self,
                 new TaskInvoker(
-                        new TaskProxies(new StaticListableBeanFactory(Map.of("bean", desk))), CallerContext.NONE),
+                        new TaskProxies(new StaticListableBeanFactory(Map.of("bean", desk))), new NoContext()),
                 System::nanoTime,
                 new RunningAttempts(System::nanoTime),
                 TaskObserver.NONE,
-                CallerContext.NONE,
+                new NoContext(),
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep(),
@@ -136,7 +136,7 @@ class DispatcherTest {
                             callback.run();
                         },
                         getClass().getClassLoader(),
-                        CallerContext.NONE,
+                        new NoContext(),
                         TaskObserver.NONE),
                 recorder,
                 new ValueCopier(Tasks.CODEC),

@@ -5,7 +5,7 @@ import static org.mockito.Mockito.withSettings;
 
 import java.util.concurrent.Callable;
 import org.hatask.internal.attempt.ArgumentSource;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.proxy.TaskProxies;
 import org.springframework.beans.factory.BeanFactory;
 
@@ -16,7 +16,7 @@ public final class BodyInvoker {
 
     /** Returns an invoker that calls the method of the task, unless the arguments come from {@link #running}. */
     public static TaskInvoker of(BeanFactory beans) {
-        TaskInvoker real = new TaskInvoker(new TaskProxies(beans), CallerContext.NONE);
+        TaskInvoker real = new TaskInvoker(new TaskProxies(beans), new NoContext());
         return mock(TaskInvoker.class, withSettings().spiedInstance(real).defaultAnswer(call -> {
             boolean isInvoke = call.getMethod().getName().equals("invoke");
             return isInvoke && call.getArgument(1) instanceof Callable<?>[] body

@@ -23,7 +23,7 @@ import org.hatask.internal.attempt.SlotListener;
 import org.hatask.internal.attempt.Trace;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.supervision.IdleSleep;
@@ -117,7 +117,7 @@ class OwnThreadsTest {
                 nanos::get,
                 new RunningAttempts(nanos::get),
                 new RecordingObserver(),
-                CallerContext.NONE,
+                new NoContext(),
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep(),

@@ -29,7 +29,7 @@ import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.supervision.IdleSleep;
 import org.junit.jupiter.api.AfterEach;
@@ -154,7 +154,7 @@ abstract class TaskExecutorFixture {
                 this::nanoTime,
                 new RunningAttempts(this::nanoTime),
                 observer,
-                CallerContext.NONE,
+                new NoContext(),
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
                 idleSleep,

@@ -19,7 +19,7 @@ import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.attempt.Trace;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.execute.pool.TaskPools;
@@ -58,7 +58,7 @@ class TaskExecutorQueueTest extends TaskExecutorFixture {
         TaskDefinition task = Tasks.of(Desk.class, method);
         long deadline = nanoTime() + Duration.ofHours(1).toNanos();
         // The spy and the recorder are too slow for thousands of attempts.
-        TaskInvoker invoker = new TaskInvoker(new TaskProxies(beans), CallerContext.NONE);
+        TaskInvoker invoker = new TaskInvoker(new TaskProxies(beans), new NoContext());
         try (TaskExecutor node = newExecutor(settings, invoker, TaskObserver.NONE)) {
             node.masterAdmission().open(1);
             int accepted = 0;

@@ -34,7 +34,7 @@ import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.Refusal;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.supervision.IdleSleep;
 import org.junit.jupiter.api.Test;
@@ -306,7 +306,7 @@ class TaskExecutorRunTest extends TaskExecutorFixture {
                 nanos::get,
                 new RunningAttempts(nanos::get),
                 recorder,
-                CallerContext.NONE,
+                new NoContext(),
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep(),

@@ -24,7 +24,7 @@ import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.proxy.TaskProxies;
@@ -405,11 +405,11 @@ class TaskExecutorStopTest extends TaskExecutorFixture {
                     new ExecutorSettings(4, 100, false),
                     heldEpoch::get,
                     () -> self,
-                    new TaskInvoker(new TaskProxies(bean), CallerContext.NONE),
+                    new TaskInvoker(new TaskProxies(bean), new NoContext()),
                     System::nanoTime,
                     new RunningAttempts(System::nanoTime),
                     TaskObserver.NONE,
-                    CallerContext.NONE,
+                    new NoContext(),
                     new ArgumentChanges(null, () -> 0),
                     () -> false,
                     new IdleSleep(),

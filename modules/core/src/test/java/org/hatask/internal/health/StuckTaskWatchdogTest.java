@@ -18,7 +18,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.cluster.WorkReport;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.MasterAdmission;
@@ -88,11 +88,11 @@ class StuckTaskWatchdogTest {
                 new ExecutorSettings(2, 4, false),
                 () -> 0,
                 () -> self,
-                new TaskInvoker(new TaskProxies(beans), CallerContext.NONE),
+                new TaskInvoker(new TaskProxies(beans), new NoContext()),
                 nanos::get,
                 new RunningAttempts(nanos::get),
                 TaskObserver.NONE,
-                CallerContext.NONE,
+                new NoContext(),
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep(),

@@ -31,7 +31,7 @@ import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.SectionCommand;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskDefinitionFactory;
 import org.hatask.internal.definition.TaskRegistry;
@@ -94,7 +94,7 @@ class MasterRoleTest {
             System::nanoTime,
             new RunningAttempts(System::nanoTime),
             TaskObserver.NONE,
-            CallerContext.NONE,
+            new NoContext(),
             new ArgumentChanges(null, () -> 0),
             () -> false,
             new IdleSleep(),

@@ -23,7 +23,7 @@ import org.hatask.internal.balance.NodeLoads;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.FakeHealthGate;
 import org.hatask.internal.dispatch.RetryBudget;
@@ -78,7 +78,7 @@ class OutcomeQueryTest {
                         new RetryBudget(1, 1000, System::nanoTime)),
                 WaitRules.of(state, a.transport, Duration.ofSeconds(5), false),
                 new NodeLoads(a::node, a.tasks.executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
-                new Callbacks(threads, getClass().getClassLoader(), CallerContext.NONE, TaskObserver.NONE),
+                new Callbacks(threads, getClass().getClassLoader(), new NoContext(), TaskObserver.NONE),
                 TaskObserver.NONE,
                 new ValueCopier(new TestTasks.Codec()),
                 Long.MAX_VALUE);

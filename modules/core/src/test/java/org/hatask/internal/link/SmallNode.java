@@ -8,7 +8,7 @@ import org.hatask.HaTask;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.execute.ArgumentChanges;
@@ -72,11 +72,11 @@ final class SmallNode {
                 new ExecutorSettings(16, 1000, false),
                 () -> 0,
                 () -> self,
-                new TaskInvoker(new TaskProxies(beans), CallerContext.NONE),
+                new TaskInvoker(new TaskProxies(beans), new NoContext()),
                 System::nanoTime,
                 new RunningAttempts(System::nanoTime),
                 TaskObserver.NONE,
-                CallerContext.NONE,
+                new NoContext(),
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep(),

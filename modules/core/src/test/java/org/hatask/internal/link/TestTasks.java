@@ -31,7 +31,7 @@ import org.hatask.TaskResultException;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskCodec;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.BalanceSettings;
 import org.hatask.internal.definition.DirectSettings;
 import org.hatask.internal.definition.FlowSettings;
@@ -63,7 +63,7 @@ final class TestTasks {
         behaviours.put("echo", (attempt, argument) -> succeeded(argument));
         RunningAttempts attempts = mock(RunningAttempts.class, withSettings().stubOnly());
         when(executor.attempts()).thenReturn(attempts);
-        when(executor.callerContext()).thenReturn(CallerContext.NONE);
+        when(executor.callerContext()).thenReturn(new NoContext());
         doAnswer(call -> {
                     Attempt attempt = call.getArgument(0);
                     executed.add(attempt);

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.hatask.HaEvent;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.context.NoContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.DurableStore;
@@ -35,7 +35,7 @@ public final class TestScheduler {
                 cluster,
                 registry,
                 Tasks.CODEC,
-                CallerContext.NONE,
+                new NoContext(),
                 List.of(tasks),
                 () -> worker + "-" + ++lastId,
                 run -> {},
