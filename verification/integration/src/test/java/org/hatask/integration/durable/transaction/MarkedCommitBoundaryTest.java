@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.hatask.SnoozeException;
+import org.hatask.TaskContext;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Adds the cases in which MySQL and MariaDB end a transaction while its method continues. */
 abstract class MarkedCommitBoundaryTest extends ServerCommitBoundaryTest {
@@ -43,6 +46,21 @@ abstract class MarkedCommitBoundaryTest extends ServerCommitBoundaryTest {
                     CompletableFuture<String> future = new CompletableFuture<>();
                     returned = future;
                     afterCommit(() -> future.complete("sent"));
+                }),
+                new Case("a deadlock at the success", "plain", SUCCEEDED, "a", this::writeAndBlockTheStore),
+                new Case("a deadlock at the success, with JPA", "jpa", SUCCEEDED, "a", this::writeAndBlockTheStore),
+                new Case("a deadlock at a checkpoint", "handled", SUCCEEDED, "0 a", () -> inNewTransaction(() -> {
+                    page(0);
+                    writeAndBlockTheStore();
+                })),
+                new Case("TRUNCATE and a deadlock at the success", "plain", FAILED, "a", () -> {
+                    writeAndTruncate();
+                    writeAndBlockTheStore();
+                }),
+                new Case("TRUNCATE and an unreadable checkpoint", "plain", FAILED, "a", () -> {
+                    inNewTransaction(() -> TaskContext.current().saveCheckpoint("no page"));
+                    writeAndTruncate();
+                    nextPage();
                 }),
                 new Case("TRUNCATE", "plain", SUCCEEDED, "a b", () -> {
                     writeAndTruncate();
@@ -180,6 +198,28 @@ abstract class MarkedCommitBoundaryTest extends ServerCommitBoundaryTest {
             catchDeadlock();
         }
         write("credit");
+    }
+
+    /** A larger transaction locks the row of the task, and then waits for the task's transaction. */
+    private void writeAndBlockTheStore() {
+        write("a");
+        if (!isFirst()) {
+            return;
+        }
+        String id = TaskContext.current().taskId();
+        String change = "UPDATE contested SET changes = changes + 1 WHERE id = 1";
+        jdbc.update(change);
+        CompletableFuture<Void> locked = new CompletableFuture<>();
+        new Thread(() -> new TransactionTemplate(new JdbcTransactionManager(outside.getDataSource()))
+                        .executeWithoutResult(status -> {
+                            status.setRollbackOnly();
+                            outside.execute("INSERT INTO staging VALUES (0)" + ", (0)".repeat(100));
+                            outside.queryForList("SELECT id FROM ha_task WHERE id = ? FOR UPDATE", id);
+                            locked.complete(null);
+                            outside.update(change);
+                        }))
+                .start();
+        assertThat(locked).succeedsWithin(LONG);
     }
 
     /** The other transaction changes more rows, so the database rolls back that of the task, whichever closes the cycle. */
