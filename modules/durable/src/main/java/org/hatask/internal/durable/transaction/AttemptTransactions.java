@@ -149,15 +149,12 @@ public final class AttemptTransactions implements TransactionHook {
         });
     }
 
-    /**
-     * Lets the transaction of the calling thread commit only while the attempt holds its claim and no cancellation is requested.
-     *
-     * @return false if the thread has no writing transaction on the data source of the task store or on a router
-     */
-    public boolean guard() {
-        return join() != null;
+    /** Lets the transaction of the calling thread commit only while the attempt holds its claim and no cancellation is requested. */
+    public void guard() {
+        join();
     }
 
+    /** Returns null if the thread has no writing transaction on the data source of the task store or on a router. */
     private @Nullable AttemptCommit join() {
         JournalStore.TaskTransaction transaction = store.currentTransaction();
         if (transaction == null) {
