@@ -49,8 +49,6 @@ import org.jspecify.annotations.Nullable;
  *       console and a migration see only these bytes. A field or an enum constant that only the sender declares counts
  *       as an unknown field, except with the lite runtime. A {@code DynamicMessage} and a message with extensions are
  *       refused, so pass their {@code toByteArray()}.
- *   <li>In a registered context value, a message of protobuf is copied by its Java fields, and a
- *       {@code java.sql.Date} as a point in time. Use an id or a {@code LocalDate} there.
  * </ul>
  *
  * <p>A direct call sends a primitive array of more than 32 numbers, and most strings of more than 1,024 characters, as
