@@ -20,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Properties;
 import java.util.Set;
@@ -87,6 +88,11 @@ public final class JdkContainers {
         addMutable(ArrayList.class, ArrayList::new);
         addMutable(LinkedList.class, LinkedList::new);
         addMutable(Vector.class, Vector::new);
+        // The copy of a synchronized list must be thread-safe too, and each format can read a Vector.
+        addAliases(
+                Objects.requireNonNull(ALL.get(Vector.class)),
+                Collections.synchronizedList(new ArrayList<>()),
+                Collections.synchronizedList(new LinkedList<>()));
         addMutable(Stack.class, Stack::new);
         addMutable(ArrayDeque.class, ArrayDeque::new);
         addMutable(CopyOnWriteArrayList.class, CopyOnWriteArrayList::new);

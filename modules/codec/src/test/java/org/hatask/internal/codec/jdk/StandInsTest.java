@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.Spliterator;
 import java.util.TimeZone;
 import java.util.TreeSet;
+import java.util.Vector;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -147,6 +148,13 @@ class StandInsTest {
         Set<?> copy = (Set<?>) copy(Set.class, Collections.unmodifiableSet(sorted));
 
         assertThat(copy).hasToString("[a, B, c]").isUnmodifiable();
+    }
+
+    @Test
+    void aSynchronizedListStaysThreadSafe() throws IOException {
+        Object copy = copy(List.class, Collections.synchronizedList(new ArrayList<>(List.of("a"))));
+
+        assertThat(copy).isInstanceOf(Vector.class).isEqualTo(List.of("a"));
     }
 
     @Test
