@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A bounded queue is refused, unless it is declared as a {@code Collection}. The same holds for
  *       {@code PriorityBlockingQueue}, {@code DelayQueue}, {@code LinkedTransferQueue} and wrappers of queues.
  *   <li>These values are refused because their copy would differ: a {@code LinkedHashMap} in access order, a view of an
- *       {@code IdentityHashMap}, a malformed {@code Locale} such as
+ *       {@code IdentityHashMap}, such a map with immutable keys other than enums, a malformed {@code Locale} such as
  *       {@code Locale.of("pt_BR")}, a {@code SimpleTimeZone}, an IPv6 address with a scope, a {@code Path} of another
  *       file system, and a {@code JsonNode} after {@code putPOJO}.
  *   <li>{@code Properties} with a default that no entry replaces are refused. Copy all {@code stringPropertyNames()} to

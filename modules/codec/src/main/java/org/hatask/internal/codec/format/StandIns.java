@@ -49,9 +49,8 @@ public final class StandIns {
         if (container instanceof Queue<?> queue) {
             checkQueue(position, shape, queue);
         }
-        if (!isLenient && container instanceof LinkedHashMap<?, ?> map && isInAccessOrder(map)) {
-            throw new ValueCodecException("is a LinkedHashMap in access order, which a copy would not be; pass"
-                    + " new LinkedHashMap<>(map)");
+        if (!isLenient && container instanceof Map<?, ?> map) {
+            checkMap(position, map);
         }
         Class<?> type = container.getClass();
         if (shape.type() != type
@@ -131,6 +130,22 @@ public final class StandIns {
         if ((losesOrder || isBounded) && declared != Collection.class && declared != Iterable.class) {
             throw new ValueCodecException("is a " + queue.getClass().getName() + ", whose copy would not keep its order"
                     + " or its capacity; pass a list, an ArrayDeque or a PriorityQueue");
+        }
+    }
+
+    private static void checkMap(ValuePosition position, Map<?, ?> map) throws ValueCodecException {
+        if (WrappedMaps.unwrap(map) instanceof LinkedHashMap<?, ?> linked && isInAccessOrder(linked)) {
+            throw new ValueCodecException("is a LinkedHashMap in access order, which a copy would not be; pass"
+                    + " new LinkedHashMap<>(map)");
+        }
+        if (map instanceof IdentityHashMap) {
+            for (Object key : map.keySet()) {
+                boolean isConstant = key == null || key instanceof Enum || key instanceof Class;
+                if (!isConstant && !position.shape(key.getClass()).hasIdentity()) {
+                    throw new ValueCodecException("is an IdentityHashMap whose copy would not find a key of the "
+                            + key.getClass() + ", because each occurrence arrives as another object; pass a HashMap");
+                }
+            }
         }
     }
 

@@ -20,11 +20,13 @@ import java.util.Set;
 import java.util.Spliterator;
 import java.util.TimeZone;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.Vector;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.PriorityBlockingQueue;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.assertj.core.api.SoftAssertions;
 import org.hatask.internal.codec.StateFormat;
@@ -201,6 +203,31 @@ class StandInsTest {
         List<?> copy = (List<?>) copy(List.class, List.of(key, new IdentityHashMap<>(Map.of(key, 1))));
 
         assertThat(((Map<?, ?>) copy.get(1)).get(copy.get(0))).isEqualTo(1);
+    }
+
+    @Test
+    @SuppressWarnings("IdentityHashMapUsage") // The map only gets its content from another one.
+    void anIdentityMapIsRefusedIfItsCopyWouldNotFindAKey() {
+        for (Object key : List.of("a", 1000, UUID.randomUUID())) {
+            assertThatThrownBy(() -> anyValue.write(new IdentityHashMap<>(Map.of(key, 1))))
+                    .hasMessageContaining("pass a HashMap");
+        }
+    }
+
+    @Test
+    void aWrapperDoesNotHideTheAccessOrder() throws IOException {
+        Map<String, Integer> recent = new LinkedHashMap<>(16, 0.75f, true);
+        recent.put("b", 1);
+        recent.put("a", 2);
+
+        for (UnaryOperator<Map<String, Integer>> wrap : List.<UnaryOperator<Map<String, Integer>>>of(
+                Collections::synchronizedMap,
+                Collections::unmodifiableMap,
+                map -> Collections.checkedMap(map, String.class, Integer.class),
+                map -> Collections.unmodifiableMap(Collections.synchronizedMap(map)))) {
+            assertThatThrownBy(() -> anyValue.write(wrap.apply(recent))).hasMessageContaining("access order");
+            assertThat(copy(Map.class, wrap.apply(new LinkedHashMap<>(recent)))).hasToString("{b=1, a=2}");
+        }
     }
 
     @Test

@@ -49,10 +49,15 @@ abstract class MarkedCommitBoundaryTest extends ServerCommitBoundaryTest {
                 }),
                 new Case("a deadlock at the success", "plain", SUCCEEDED, "a", this::writeAndBlockTheStore),
                 new Case("a deadlock at the success, with JPA", "jpa", SUCCEEDED, "a", this::writeAndBlockTheStore),
-                new Case("a deadlock at a checkpoint", "handled", SUCCEEDED, "0 a", () -> inNewTransaction(() -> {
-                    page(0);
-                    writeAndBlockTheStore();
-                })),
+                new Case(
+                        "a deadlock at a checkpoint",
+                        "handled",
+                        SUCCEEDED,
+                        "0 a",
+                        () -> inNewTransaction(() -> {
+                            page(0);
+                            writeAndBlockTheStore();
+                        })),
                 new Case("TRUNCATE and a deadlock at the success", "plain", FAILED, "a", () -> {
                     writeAndTruncate();
                     writeAndBlockTheStore();
