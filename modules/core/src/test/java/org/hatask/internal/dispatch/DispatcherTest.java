@@ -100,8 +100,7 @@ class DispatcherTest {
                 new ExecutorSettings(1, 1, false),
                 () -> 0,
                 () -> self,
-                new TaskInvoker(
-                        new TaskProxies(new StaticListableBeanFactory(Map.of("bean", desk))), new NoContext()),
+                new TaskInvoker(new TaskProxies(new StaticListableBeanFactory(Map.of("bean", desk))), new NoContext()),
                 System::nanoTime,
                 new RunningAttempts(System::nanoTime),
                 TaskObserver.NONE,

@@ -300,7 +300,7 @@ public final class BatchStaging implements Children {
                         "Batch " + id + " has failed, because it has no child, but a thread that its parent has started"
                                 + " submitted durable tasks. Those tasks are no children, and have started outside the batch.",
                         "Let the threads only call HaTasks.prepare, and pass the results to HaTasks.submitAll on the"
-                                + " parent's thread. A task can also pass its context with TaskContext.wrap.");
+                                + " parent's thread.");
             }
             List<TaskRecord> success =
                     parent.isStored() || phase == Phase.REPEATED ? List.of() : List.of(Objects.requireNonNull(then));
