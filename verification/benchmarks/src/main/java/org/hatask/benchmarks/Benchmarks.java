@@ -9,6 +9,7 @@ import org.hatask.benchmarks.fleet.FleetBenchmark;
 import org.hatask.benchmarks.local.LocalBenchmark;
 import org.hatask.benchmarks.machines.MachineDeathBenchmark;
 import org.hatask.benchmarks.masters.MastersBenchmark;
+import org.hatask.benchmarks.overload.OverloadBenchmark;
 import org.hatask.benchmarks.slots.SlotsBenchmark;
 import org.hatask.benchmarks.starter.StarterBenchmark;
 import org.hatask.benchmarks.web.WebBenchmark;
@@ -28,6 +29,7 @@ import picocli.CommandLine.ScopeType;
             CallsBenchmark.class,
             WebBenchmark.Options.class,
             SlotsBenchmark.Options.class,
+            OverloadBenchmark.class,
             LocalBenchmark.class,
             MachineDeathBenchmark.class,
             FleetBenchmark.class,

@@ -4,6 +4,7 @@ import java.util.Arrays;
 import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.benchmarks.durable.DurableProcess;
 import org.hatask.benchmarks.masters.LedgerNode;
+import org.hatask.benchmarks.overload.OverloadNode;
 import org.hatask.benchmarks.slots.SlotsNode;
 import org.hatask.benchmarks.web.WebNode;
 
@@ -20,6 +21,7 @@ public final class ChildMain {
             case "ledger-node" -> LedgerNode.serve(rest[0], rest[1], rest[2]);
             case "web-node" -> WebNode.serve(Integer.parseInt(rest[0]), rest[1], rest[2]);
             case "slots-node" -> SlotsNode.serve();
+            case "overload-node" -> OverloadNode.serve(rest);
             default -> throw new IllegalArgumentException("'" + args[0] + "' is not a known kind of process.");
         }
         // Some of the measured libraries leave threads running.

@@ -35,7 +35,7 @@ public final class ChildProcess implements AutoCloseable {
             throws IOException {
         List<String> javaOptions = new ArrayList<>(contender.javaOptions());
         javaOptions.addAll(moreJavaOptions);
-        return start(contender.classPath(), javaOptions, "member", contender.name(), position.toString());
+        return start(List.of(), contender.classPath(), javaOptions, "member", contender.name(), position.toString());
     }
 
     /**
@@ -43,12 +43,19 @@ public final class ChildProcess implements AutoCloseable {
      * its input
      */
     public static ChildProcess start(List<String> javaOptions, String... arguments) throws IOException {
-        return start(System.getProperty("java.class.path"), javaOptions, arguments);
+        return startThrough(List.of(), javaOptions, arguments);
     }
 
-    private static ChildProcess start(String classPath, List<String> javaOptions, String... arguments)
+    /** Starts the process through a command that replaces itself with the JVM, such as {@code taskset}. */
+    public static ChildProcess startThrough(List<String> launcher, List<String> javaOptions, String... arguments)
             throws IOException {
+        return start(launcher, System.getProperty("java.class.path"), javaOptions, arguments);
+    }
+
+    private static ChildProcess start(
+            List<String> launcher, String classPath, List<String> javaOptions, String... arguments) throws IOException {
         return new ChildProcess(JavaProcess.mainClass(ChildMain.class.getName())
+                .launcher(launcher)
                 .classPath(classPath)
                 .options(javaOptions)
                 .arguments(arguments)
