@@ -215,6 +215,7 @@ final class MethodCaller {
         Outcome original = outcome(runningAttempt, returned.stop(), returned.result(), error);
         long now = nanoTime.getAsLong();
         long took = now - startNanos;
+        runningAttempt.reportFinish(error == null, now);
         Outcome outcome = sealChildren(runningAttempt, dropIfLate(runningAttempt, original, now));
         if (outcome instanceof Outcome.Failed failed && !runningAttempt.isDurable()) {
             runningAttempt.logContext().run(() -> logFailure(runningAttempt, failed));

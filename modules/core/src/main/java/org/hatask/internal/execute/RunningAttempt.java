@@ -25,6 +25,9 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.context.Bindings;
 import org.hatask.internal.context.LogContext;
 import org.hatask.internal.execute.StopState.StopCause;
+import org.hatask.internal.execute.pool.TaskPools;
+import org.hatask.internal.execute.pool.ThreadActivity;
+import org.hatask.internal.execute.pool.ThrottledJob;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.jspecify.annotations.NonNull;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +55,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private volatile boolean finishedNewStep;
     private volatile Runnable betweenSteps = () -> {};
     private volatile boolean committedBeforeResult;
-    private @Nullable Runnable releaseSlot;
+    private volatile @Nullable Runnable releaseSlot;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     private volatile @Nullable Throwable engineError;
     private volatile @Nullable SeparateCommitException refusal;
@@ -64,6 +67,14 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Null unless the attempt has had to wait for other attempts. */
     private volatile @Nullable BooleanSupplier leaveQueue;
+
+    /** Null unless a throttle limits the attempt, which is then queued or running. */
+    private volatile @Nullable Throttled throttled;
+
+    private record Throttled(ThrottledJob job, BooleanSupplier leaveQueue) {}
+
+    /** In how many rounds in a row the attempt's thread has computed. Owned by the {@link Watchdog}. */
+    private int computingRounds;
 
     /** When the caller gets the next report if the attempt still waits. Owned by the {@link Watchdog}. */
     private long nextWaitReportNanos;
@@ -131,8 +142,9 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     void complete(Outcome result) {
-        if (releaseSlot != null) {
-            releaseSlot.run();
+        Runnable release = releaseSlot;
+        if (release != null) {
+            release.run();
         }
         outcome.complete(result);
     }
@@ -283,6 +295,45 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         startedNanos = now;
         progressNanos = now;
         return stopState.tryAttachThread();
+    }
+
+    /** @param leaveQueue see {@link #markWaiting} */
+    void throttleAs(ThrottledJob job, BooleanSupplier leaveQueue) {
+        throttled = new Throttled(job, leaveQueue);
+    }
+
+    /** Shows the pools whether the attempt computes or waits. Called in each round of the {@link Watchdog}. */
+    void showTo(TaskPools pools, long now) {
+        Throttled call = throttled;
+        Thread thread = stopState.thread();
+        boolean isVirtual = thread != null && thread.isVirtual();
+        boolean matters = isVirtual || (call != null && !call.job().throttle().isQuiet());
+        computingRounds = matters && thread != null && ThreadActivity.computes(thread) ? computingRounds + 1 : 0;
+        if (isVirtual) {
+            pools.observeVirtualThread(task(), computingRounds);
+        }
+        if (call == null) {
+            return;
+        }
+        if (stopState.hasStarted()) {
+            call.job().observeRunning(computingRounds, now - startedNanos);
+        } else if (call.job().observeWaiting()) {
+            // The limit may have begun after the attempt was queued.
+            markWaiting(call.leaveQueue());
+        }
+    }
+
+    /** Shows the throttle how the method or its future has ended. */
+    void reportFinish(boolean hasReturned, long now) {
+        Throttled call = throttled;
+        if (call != null) {
+            call.job().onFinish(startedNanos, hasReturned, isOverdue(now) || (isCancelled() && isAtDeadline(now)), now);
+        }
+    }
+
+    /** Returns whether a cancellation stands for a timeout, which expires at the caller first, and so arrives a little early. */
+    boolean isAtDeadline(long now) {
+        return Duration.ofNanos(attempt.deadlineNanos() - now).compareTo(attempt.timeout().dividedBy(10)) < 0;
     }
 
     StopState stopState() {

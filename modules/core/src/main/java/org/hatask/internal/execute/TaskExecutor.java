@@ -33,6 +33,9 @@ import org.hatask.internal.execute.pool.FairPool;
 import org.hatask.internal.execute.pool.FairShares;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.execute.pool.TaskPools;
+import org.hatask.internal.execute.pool.TaskPools.PoolKind;
+import org.hatask.internal.execute.pool.Throttle;
+import org.hatask.internal.execute.pool.ThrottledJob;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.supervision.IdleSleep;
 import org.hatask.internal.supervision.Timeouts;
@@ -173,7 +176,7 @@ public final class TaskExecutor implements AutoCloseable {
             runningAttempt.borrowCallerThread();
             execute(runningAttempt);
         } else {
-            start(runningAttempt, threads.pool(attempt.task(), TaskPools.PoolKind.DURABLE, attempt.depth()));
+            start(runningAttempt, PoolKind.DURABLE);
         }
         return outcome;
     }
@@ -187,7 +190,7 @@ public final class TaskExecutor implements AutoCloseable {
         }
         String task = runningAttempt.task();
         boolean usesRemoteSlot = attempt.depth() == 0;
-        FairPool pool = threads.pool(attempt.task(), TaskPools.PoolKind.REMOTE, attempt.depth());
+        FairPool pool = threads.pool(attempt.task(), PoolKind.REMOTE, attempt.depth());
         boolean light = settings.isLight(attempt.task()) && !runningAttempt.isOrderedCall();
         FairShares slots = light ? lightAttemptSlots : remoteAttemptSlots;
         // A method can block before it returns its future, so the many slots do not limit its queue.
@@ -203,15 +206,15 @@ public final class TaskExecutor implements AutoCloseable {
             }
             onOutcome.accept(outcome);
         });
-        start(runningAttempt, pool);
+        start(runningAttempt, PoolKind.REMOTE);
     }
 
     /**
      * Runs an attempt that this node has called itself. A full queue does not refuse such an attempt. Cancelling or
      * completing the returned future stops the attempt.
      *
-     * <p>If the method returns no future, the current thread must wait for the outcome. Unless the task has slots, such an
-     * attempt starts at once, because the number of callers already limits the number of attempts.
+     * <p>If the method returns no future, the current thread must wait for the outcome. Unless the task has slots, only its
+     * {@link Throttle} delays such an attempt, because the number of callers already limits the number of attempts.
      *
      * @return completes with the outcome, never exceptionally
      */
@@ -242,20 +245,18 @@ public final class TaskExecutor implements AutoCloseable {
             return result;
         }
         // An attempt that ignores its interrupt runs on without a caller, so the pool must limit such attempts.
-        boolean startsAtOnce = blocking
+        boolean isAwaited = blocking
                 && settings.ownThreads(attempt.task()) == 0
                 && attempt.depth() <= TaskPools.MAX_SHALLOW_DEPTH
                 && abandoned.get() < settings.busyThreshold();
-        start(
-                runningAttempt,
-                startsAtOnce ? null : threads.pool(attempt.task(), TaskPools.PoolKind.LOCAL, attempt.depth()));
+        start(runningAttempt, isAwaited ? PoolKind.AWAITED : PoolKind.LOCAL);
         return result;
     }
 
     /** Starts the attempt, if necessary after the earlier calls of its key. */
-    private void start(RunningAttempt runningAttempt, @Nullable FairPool pool) {
+    private void start(RunningAttempt runningAttempt, PoolKind source) {
         if (!runningAttempt.isOrderedCall()) {
-            startOnThread(runningAttempt, pool);
+            startOnThread(runningAttempt, source);
             return;
         }
         Attempt attempt = runningAttempt.details();
@@ -275,7 +276,7 @@ public final class TaskExecutor implements AutoCloseable {
         Timeouts.completeAfter(entry.turn().thenApply(turn -> true), false, longestWait)
                 .thenAccept(hasTurn -> {
                     if (hasTurn) {
-                        startOnThread(runningAttempt, pool);
+                        startOnThread(runningAttempt, source);
                     } else {
                         attempts.finishWithoutRunning(
                                 runningAttempt, Admission.busyUntilDeadline(runningAttempt, entry.describeWait()));
@@ -283,23 +284,25 @@ public final class TaskExecutor implements AutoCloseable {
                 });
     }
 
-    /** @param pool null to start the attempt at once */
-    private void startOnThread(RunningAttempt runningAttempt, @Nullable FairPool pool) {
+    private void startOnThread(RunningAttempt runningAttempt, PoolKind source) {
+        Attempt attempt = runningAttempt.details();
         String task = runningAttempt.task();
-        Runnable body = () -> execute(runningAttempt);
+        FairPool pool = threads.pool(attempt.task(), source, attempt.depth());
+        Runnable body = jobOf(runningAttempt, source, pool);
         // A queued attempt that is stopped will never start, so its outcome can be published immediately.
         runningAttempt.stopState().onStop(() -> {
             if (!runningAttempt.stopState().hasStarted()) {
-                if (pool != null) {
-                    pool.remove(task, body);
-                }
+                pool.remove(task, body);
                 attempts.finishWithoutRunning(runningAttempt, Admission.notStarted(runningAttempt));
             }
         });
 
         try {
-            if (pool == null) {
-                threads.start(body);
+            if (source == PoolKind.AWAITED
+                    && body instanceof ThrottledJob job
+                    && job.throttle().isQuiet()) {
+                job.acquire();
+                threads.start(job);
             } else if (runningAttempt.isDurable()) {
                 // The next durable attempt starts as soon as this outcome is published, and can reuse this thread.
                 runningAttempt.releaseSlotWith(() -> pool.releaseSlotEarly(body));
@@ -308,6 +311,36 @@ public final class TaskExecutor implements AutoCloseable {
                 runningAttempt.markWaiting(() -> pool.remove(task, body));
             }
         } catch (RejectedExecutionException e) {
+            attempts.finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
+        }
+    }
+
+    /** Creates the job that runs the attempt. It is throttled unless slots limit the task. */
+    private Runnable jobOf(RunningAttempt runningAttempt, PoolKind source, FairPool pool) {
+        Attempt attempt = runningAttempt.details();
+        Runnable body = () -> executeOnSuitableThread(runningAttempt);
+        if (runningAttempt.isDurable() || attempt.task().flow().slots() > 0) {
+            return body;
+        }
+        long accepted = runningAttempt.acceptedNanos();
+        ThrottledJob job = new ThrottledJob(
+                threads.throttle(attempt.task(), attempt.depth(), accepted),
+                source == PoolKind.REMOTE,
+                attempt.deadlineNanos() - accepted,
+                body);
+        runningAttempt.releaseSlotWith(() -> {
+            if (job.release()) {
+                threads.resume();
+            }
+        });
+        runningAttempt.throttleAs(job, () -> pool.remove(runningAttempt.task(), job));
+        return job;
+    }
+
+    private void executeOnSuitableThread(RunningAttempt runningAttempt) {
+        try {
+            threads.runOnSuitableThread(runningAttempt.task(), () -> execute(runningAttempt));
+        } catch (OutOfMemoryError noThread) {
             attempts.finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
         }
     }
@@ -431,9 +464,7 @@ public final class TaskExecutor implements AutoCloseable {
             attempts.recordSuccess(runningAttempt.task(), tookNanos);
         }
         Attempt attempt = runningAttempt.details();
-        // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
-        boolean timedOut = outcome instanceof Outcome.Cancelled
-                && runningAttempt.remaining().compareTo(attempt.timeout().dividedBy(10)) < 0;
+        boolean timedOut = outcome instanceof Outcome.Cancelled && runningAttempt.isAtDeadline(nanoTime.getAsLong());
         Outcome reported = timedOut ? new Outcome.Unknown("the caller timed out", true) : outcome;
         if ((reported instanceof Outcome.Failed failed && !failed.isCausedBy(SnoozeException.class))
                 || (reported instanceof Outcome.Unknown unknown && unknown.timedOut())) {

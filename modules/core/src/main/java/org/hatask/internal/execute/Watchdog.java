@@ -5,7 +5,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.SlotListener;
-import org.hatask.internal.execute.pool.FairPool;
 import org.hatask.internal.execute.pool.TaskPools;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.supervision.EngineThreads;
@@ -15,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks the {@link RunningAttempts} twenty times per second on its own thread. Stops the overdue attempts, refuses the queued attempts
- * that have reached the {@link WaitLimit}, reports waits to the {@link SlotListener}s, and advances the drains.
+ * that have reached the {@link WaitLimit}, reports waits to the {@link SlotListener}s, shows the calls to their throttles,
+ * and advances the drains.
  * An open attempt or drain prevents the {@link IdleSleep}.
  */
 final class Watchdog {
@@ -100,6 +100,7 @@ final class Watchdog {
             }
             Throwable error = runningAttempt.engineError();
             if (error == null) {
+                runningAttempt.showTo(threads, now);
                 attempts.stopIfOverdue(runningAttempt, now);
                 if (admission.hasWaitedTooLong(runningAttempt, now) && runningAttempt.tryLeaveQueue()) {
                     attempts.finishWithoutRunning(runningAttempt, admission.overloadRefusal(runningAttempt));
@@ -116,7 +117,7 @@ final class Watchdog {
                         error);
             }
         }
-        threads.pools().forEach(FairPool::resume);
+        threads.endRound(now);
     }
 
     void close() {

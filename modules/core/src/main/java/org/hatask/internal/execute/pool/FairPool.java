@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Shares threads among tasks so that a slow task cannot starve the others. A <em>job</em> is the work of one attempt,
  * and occupies one <em>slot</em> while it runs. Each task has its own queue of jobs. A thread that has finished a job
- * serves the queues in round-robin order, within the limits of {@link FairShares}.
+ * serves the queues in round-robin order, within the limits of {@link FairShares} and of each {@link ThrottledJob}.
  *
  * <p>Waking a thread is the largest cost of a short call, so at most one thread is being woken at a time. That thread
  * takes the next job, and wakes another thread first if more jobs can start. Under load, the threads that are already
@@ -87,12 +87,13 @@ public final class FairPool {
 
             Deque<Runnable> queue = queuesByTask.computeIfAbsent(task, name -> new ArrayDeque<>());
             queue.add(body);
-            mustWait = queue.size() > slots.available(task);
+            int available = available(task, queue);
+            mustWait = queue.size() > available;
             waitingCount++;
             PoolJob ownJob = currentJob.get();
             // If the current thread has released its slot early, its job is about to return,
             // so that thread can take the new job.
-            if (isWakingThread || (ownJob != null && ownJob.slotReleased) || slots.available(task) <= 0) {
+            if (isWakingThread || (ownJob != null && ownJob.slotReleased) || available <= 0) {
                 return mustWait; // A waking thread, or the next thread to finish, will take the job.
             }
             isWakingThread = true;
@@ -101,11 +102,17 @@ public final class FairPool {
         return mustWait;
     }
 
+    /** Returns how many jobs of the task's queue could start now. */
+    private int available(String task, @Nullable Deque<Runnable> queue) {
+        int share = slots.available(task);
+        return queue != null && queue.peek() instanceof ThrottledJob next ? Math.min(share, next.room()) : share;
+    }
+
     /** Returns whether a further job of the task could start, or would wait behind fewer than this number of jobs. */
     public boolean hasRoom(String task, int queueCapacity) {
         synchronized (queuesByTask) {
             Deque<Runnable> queue = queuesByTask.get(task);
-            return (queue == null ? 0 : queue.size()) - slots.available(task) < queueCapacity;
+            return (queue == null ? 0 : queue.size()) - available(task, queue) < queueCapacity;
         }
     }
 
@@ -121,7 +128,7 @@ public final class FairPool {
         synchronized (queuesByTask) {
             Deque<Runnable> queue = queuesByTask.get(task);
             double jobs = slots.used(task) + (queue == null ? 0 : queue.size());
-            return jobs / Math.max(1, slots.used(task) + slots.available(task));
+            return jobs / Math.max(1, slots.used(task) + available(task, queue));
         }
     }
 
@@ -162,7 +169,13 @@ public final class FairPool {
 
     private void wake() {
         try {
-            threads.execute(() -> runJobs(next(null)));
+            threads.execute(() -> {
+                if (!reuseThreads) {
+                    // Otherwise virtual threads that wake each other would keep their carrier from all others.
+                    Thread.yield();
+                }
+                runJobs(next(null));
+            });
         } catch (RuntimeException | Error e) {
             synchronized (queuesByTask) {
                 isWakingThread = false;
@@ -244,11 +257,13 @@ public final class FairPool {
     private @Nullable PoolJob poll() {
         for (Map.Entry<String, Deque<Runnable>> entry : queuesByTask.entrySet()) {
             String task = entry.getKey();
-            if (slots.available(task) > 0) {
-                Deque<Runnable> queue = entry.getValue();
+            Deque<Runnable> queue = entry.getValue();
+            if (available(task, queue) > 0) {
                 PoolJob job = new PoolJob(task, queue.getFirst());
                 slots.forceAcquire(task);
-                queue.removeFirst();
+                if (queue.removeFirst() instanceof ThrottledJob throttled) {
+                    throttled.acquire();
+                }
                 waitingCount--;
                 queuesByTask.remove(task);
                 if (!queue.isEmpty()) {
@@ -261,8 +276,8 @@ public final class FairPool {
     }
 
     private boolean canStartAny() {
-        for (String task : queuesByTask.keySet()) {
-            if (slots.available(task) > 0) {
+        for (Map.Entry<String, Deque<Runnable>> entry : queuesByTask.entrySet()) {
+            if (available(entry.getKey(), entry.getValue()) > 0) {
                 return true;
             }
         }

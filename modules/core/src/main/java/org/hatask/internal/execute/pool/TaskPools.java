@@ -29,6 +29,8 @@ public final class TaskPools {
     /** Where an attempt comes from. */
     public enum PoolKind {
         LOCAL,
+        /** A local call for which a thread waits. The callers limit the number of these calls. */
+        AWAITED,
         REMOTE,
         DURABLE
     }
@@ -42,9 +44,14 @@ public final class TaskPools {
         }
     }
 
+    private record ThrottleKey(String task, int depth) {}
+
     private final ExecutorSettings settings;
     private final CachedThreads threads;
     private final Map<PoolKey, FairPool> pools = new ConcurrentHashMap<>();
+    private final Map<ThrottleKey, Throttle> throttles = new ConcurrentHashMap<>();
+    private final Map<String, ThreadChoice> threadChoices = new ConcurrentHashMap<>();
+    private final ThreadFactory platformThreads = EngineThreads.numbered(THREAD_NAME_PREFIX);
     private boolean closed;
 
     public TaskPools(ExecutorSettings settings) {
@@ -52,12 +59,12 @@ public final class TaskPools {
         // Virtual threads are cheap to create, so they are not reused.
         this.threads = settings.virtualThreads()
                 ? new CachedThreads(virtualThreads(), Duration.ZERO)
-                : new CachedThreads(EngineThreads.numbered(THREAD_NAME_PREFIX), IDLE_TIMEOUT);
+                : new CachedThreads(platformThreads, IDLE_TIMEOUT);
     }
 
     private static ThreadFactory virtualThreads() {
         return Thread.ofVirtual()
-                .name(THREAD_NAME_PREFIX, 1)
+                .name(THREAD_NAME_PREFIX + "virtual-", 1)
                 .inheritInheritableThreadLocals(false)
                 .factory();
     }
@@ -91,8 +98,8 @@ public final class TaskPools {
         if (key.owner() != null) {
             return settings.ownThreads(key.owner());
         }
-        if (key.source() == PoolKind.DURABLE) {
-            return Integer.MAX_VALUE; // The slots of the worker limit these attempts.
+        if (key.source() == PoolKind.DURABLE || key.source() == PoolKind.AWAITED) {
+            return Integer.MAX_VALUE; // The slots of the worker, or the callers, limit these attempts.
         }
         if (key.depth() > MAX_SHALLOW_DEPTH) {
             return Math.min(settings.remoteThreads(), DEEP_THREADS);
@@ -110,6 +117,53 @@ public final class TaskPools {
             threads.start(work);
         } catch (OutOfMemoryError e) {
             throw new RejectedExecutionException("No thread can be started", e);
+        }
+    }
+
+    /** Returns the throttle that local and remote calls share. Each depth has its own, so that no call waits for its parent. */
+    public Throttle throttle(TaskDefinition task, int depth, long now) {
+        ThrottleKey key = new ThrottleKey(task.name(), depth);
+        Throttle known = throttles.get(key);
+        return known != null
+                ? known
+                : throttles.computeIfAbsent(
+                        key,
+                        _ -> new Throttle(
+                                Runtime.getRuntime().availableProcessors(),
+                                task.signature().async(),
+                                now));
+    }
+
+    /** Runs an attempt of the task, on a platform thread if the current one is virtual and {@link ThreadChoice} says so. */
+    public void runOnSuitableThread(String task, Runnable attempt) {
+        if (Thread.currentThread().isVirtual()) {
+            threadChoices
+                    .computeIfAbsent(task, _ -> new ThreadChoice(platformThreads))
+                    .run(attempt);
+        } else {
+            attempt.run();
+        }
+    }
+
+    /** Receives the number of rounds of the watchdog for which an attempt on a virtual thread has computed without a pause. */
+    public void observeVirtualThread(String task, int computingRounds) {
+        if (computingRounds >= ProcessorLimit.LONG_ROUNDS && threadChoices.get(task) instanceof ThreadChoice choice) {
+            choice.onComputing();
+        }
+    }
+
+    /** Ends a round of the watchdog, which has shown its calls to the throttles. */
+    public void endRound(long now) {
+        throttles.values().forEach(throttle -> throttle.endRound(now));
+        resume();
+    }
+
+    /** Starts the waiting jobs for which there is room. */
+    public void resume() {
+        for (FairPool pool : pools.values()) {
+            if (pool.waiting() > 0) {
+                pool.resume();
+            }
         }
     }
 

@@ -1,0 +1,120 @@
+package org.hatask.internal.execute.pool;
+
+import java.time.Duration;
+
+/**
+ * The part of a {@link Throttle} for calls that wait for something scarce, such as a connection. When the calls have slowed down until one
+ * times out, a <em>cut</em> limits them to what the node finishes in a third of the timeout. The limit then moves to where the calls use
+ * half of their timeout. It ends if the calls stay slow, because their number is then not the cause. Thread-safe.
+ */
+final class TimeoutLimit {
+
+    private static final long KEPT_WHILE_UNUSED = Duration.ofSeconds(10).toNanos();
+
+    /** A limit that ends within this many timeouts has not helped. */
+    private static final int TRIAL_IN_TIMEOUTS = 4;
+
+    /** After a cut that has not helped, this many timeouts pass before the next one. */
+    private static final int PAUSE_IN_TIMEOUTS = 20;
+
+    private final boolean isAsync;
+
+    private volatile double limit = Throttle.NONE;
+    private volatile long returns;
+
+    /** The moving average of the share of its timeout that a returning call has used. */
+    private volatile double timeUsed;
+
+    private int limitAtCut;
+    private long cutAt;
+    private long neededAt;
+
+    /** Calls that have started before this time say nothing about the last cut. */
+    private long judgedFrom;
+
+    /** If no call has ever been quick, no limit can make the calls quick. */
+    private boolean hasBeenQuick;
+
+    private boolean cutHasFailed;
+    private long lastReturnAt;
+    private double lastUsed;
+
+    /** @param isAsync whether the calls return futures, whose work can go on after their timeout */
+    TimeoutLimit(boolean isAsync, long now) {
+        this.isAsync = isAsync;
+        this.cutAt = now;
+        this.judgedFrom = now;
+    }
+
+    int limit() {
+        return (int) Math.max(1, limit);
+    }
+
+    /** Counts the calls that have returned a result, even too late. */
+    long returns() {
+        return returns;
+    }
+
+    double timeUsed() {
+        return timeUsed;
+    }
+
+    synchronized void onReturn(long start, long timeout, long now) {
+        returns = returns + 1;
+        if (start - judgedFrom >= 0) {
+            double used = Math.min(1, (double) (now - start) / timeout);
+            timeUsed = timeUsed + (used - timeUsed) / Math.min(8, returns);
+            lastReturnAt = now;
+            lastUsed = used;
+            hasBeenQuick |= used < 0.5;
+            adjust(used, timeout, now);
+        }
+    }
+
+    /**
+     * Cuts the limit if the calls have slowed down. Calls that hang cause no cut, because the calls that return beside them are quick.
+     *
+     * @param returnsAtStart the value of {@link #returns} when the call started
+     */
+    synchronized void onTimeout(long start, long returnsAtStart, long timeout, int running, long now) {
+        if (start - judgedFrom < 0) {
+            return;
+        }
+        if (limit < Throttle.NONE) {
+            // Otherwise calls that need each other would keep their limit forever, because none of them returns.
+            adjust(1, timeout, now);
+        } else if (running >= 2
+                && hasSlowedDown(timeout, now)
+                && (!cutHasFailed || (now - cutAt) / PAUSE_IN_TIMEOUTS > timeout)) {
+            limitAtCut = Math.clamp((returns - returnsAtStart) / 3, 1, running / 2);
+            limit = limitAtCut;
+            cutAt = neededAt = now;
+            judgedFrom = isAsync ? now + timeout : now;
+            cutHasFailed = false;
+            timeUsed = lastUsed = 0.5;
+        }
+    }
+
+    private boolean hasSlowedDown(long timeout, long now) {
+        // After a sudden burst, the average has no time to rise before the last call returns.
+        boolean roseAndStopped = lastUsed > Math.max(0.5, timeUsed + 0.15) && now - lastReturnAt > timeout / 2;
+        return hasBeenQuick && (timeUsed > 0.7 || roseAndStopped);
+    }
+
+    private void adjust(double used, long timeout, long now) {
+        if (limit < Throttle.NONE) {
+            double next = limit + 1 - 2 * used;
+            boolean ends = next < 0.75 * limitAtCut;
+            cutHasFailed = ends && (now - judgedFrom) / TRIAL_IN_TIMEOUTS < timeout;
+            limit = ends ? Throttle.NONE : next;
+        }
+    }
+
+    /** Ends a limit for which no call has waited for a while. */
+    synchronized void endRound(boolean callsWait, long now) {
+        neededAt = callsWait ? now : neededAt;
+        if (now - neededAt > KEPT_WHILE_UNUSED) {
+            limit = Throttle.NONE;
+        }
+    }
+}
