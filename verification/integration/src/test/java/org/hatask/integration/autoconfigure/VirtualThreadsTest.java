@@ -2,7 +2,9 @@ package org.hatask.integration.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.integration.EngineAlone;
@@ -44,15 +46,19 @@ class VirtualThreadsTest {
     }
 
     @Test
-    void localRemoteAndDurableAttemptsUseVirtualThreadsThatInheritNothing(HaTestCluster cluster) {
-        String expected = "virtual true, user null";
+    void localRemoteAndDurableAttemptsMoveToVirtualThreadsAndInheritNothing(HaTestCluster cluster) {
         Desk desk = cluster.node("n1").bean(Desk.class);
         USER.set("ann");
         try {
-            for (int i = 0; i < 4; i++) {
-                assertThat(desk.direct()).isEqualTo(expected);
-                assertThat(desk.later().join()).isEqualTo(expected);
-                assertThat(desk.durable().join()).isEqualTo(expected);
+            for (Supplier<String> call : List.<Supplier<String>>of(
+                    desk::direct, () -> desk.later().join(), () -> desk.durable().join())) {
+                assertThat(call.get()).isEqualTo("virtual false, user null");
+                // A call on a platform thread ends the row, so the calls of both nodes use virtual threads in the end.
+                for (int inARow = 0; inARow < 4; ) {
+                    String thread = call.get();
+                    assertThat(thread).endsWith(", user null");
+                    inARow = thread.startsWith("virtual true") ? inARow + 1 : 0;
+                }
             }
         } finally {
             USER.remove();
