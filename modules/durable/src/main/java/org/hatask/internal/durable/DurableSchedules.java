@@ -14,7 +14,6 @@ import org.hatask.internal.durable.schedule.Schedules;
 import org.hatask.internal.durable.submit.CallChecker;
 import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.durable.transaction.Transaction;
-import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.text.Surrogates;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +68,7 @@ public record DurableSchedules(CallChecker calls, TaskStoreAccess access, Curren
             if (!Transaction.isOpen() || access.store().joinsTransaction()) {
                 return write.apply(schedules);
             }
-            if (Transaction.isWriting() && !TransactionScope.isAfterUnobservedCommit()) {
+            if (Transaction.isWritingAndUncommitted()) {
                 throw new HaTaskRejectedException(
                         "Refused to store " + description + ", because the task store cannot join the open transaction,"
                                 + " and a crash after the commit would lose the change. Submit a durable task in this"

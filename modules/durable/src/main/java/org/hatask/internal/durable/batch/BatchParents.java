@@ -20,7 +20,6 @@ import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.transaction.Transaction;
-import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.durable.worker.AttemptJournal;
 import org.hatask.internal.execute.Children;
 import org.hatask.internal.execute.Journal;
@@ -147,7 +146,7 @@ public final class BatchParents implements Children.Factory {
                     "HaTasks.batch(…) was called while batch " + enclosing.id() + " collects its children, and"
                             + " nothing is submitted. For a nested batch, submit a child that has @HaTask(then = …).");
         }
-        if (Transaction.isWriting() && !tasks.joinsTransaction() && !TransactionScope.isAfterUnobservedCommit()) {
+        if (Transaction.isWritingAndUncommitted() && !tasks.joinsTransaction()) {
             throw new HaTaskRejectedException(
                     "HaTasks.batch(…) submits nothing, because the task store cannot join the open transaction, and a"
                             + " crash after the commit would lose the batch. In this transaction, submit a durable task that"

@@ -74,6 +74,14 @@ public final class Transaction {
         return SPRING_TX_PRESENT && TransactionScope.isWriting();
     }
 
+    /**
+     * Like {@link #isWriting()}, but also false in the callbacks after a commit that was not observed. While this is true, a crash could
+     * separate the application's changes from a write that cannot join the transaction.
+     */
+    public static boolean isWritingAndUncommitted() {
+        return isWriting() && !TransactionScope.isAfterUnobservedCommit();
+    }
+
     /** Returns whether the Reactor context has a reactive transaction that is not read-only. */
     public static boolean isWriting(ContextView context) {
         return SPRING_TX_PRESENT && TransactionScope.isWriting(context);

@@ -196,7 +196,7 @@ public final class TransactionScope implements TransactionSynchronization {
     }
 
     /** Returns whether the calling thread runs the callbacks after the commit of a transaction whose start was not observed. */
-    public static boolean isAfterUnobservedCommit() {
+    static boolean isAfterUnobservedCommit() {
         TransactionScope scope = current();
         return (scope == null || scope.resourceKeys == null) && isCalledFrom(AFTER_COMPLETION_METHODS);
     }
