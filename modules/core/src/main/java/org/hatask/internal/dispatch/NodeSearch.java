@@ -116,10 +116,10 @@ final class NodeSearch {
             if (action != null) {
                 return action;
             }
-            if (lastObstacle == null) {
-                lastObstacle =
-                        inTime ? "the load balancer selected no node" : "the timeout expired before any node was tried";
+            if (lastObstacle == null && !inTime) {
+                return call.rejected(call.label() + " was not executed: the timeout expired before any node was tried.");
             }
+            lastObstacle = Objects.requireNonNullElse(lastObstacle, "the load balancer selected no node");
         }
         return waitForNode(view, capableNodes, now);
     }
@@ -145,6 +145,7 @@ final class NodeSearch {
             long now) {
         List<Node> inTime = needsPlace ? ticket.inTime(preferredNodes, window.deadline(), now) : preferredNodes;
         if (inTime.isEmpty()) {
+            reportRejection(preferredNodes, now);
             return call.rejected(
                     call.label() + " was not executed: after a wait of " + waitedText(now)
                             + " for a free slot, the call had too little time left to finish. Make fewer calls, add nodes, or raise the task's timeout or its slots.");
@@ -188,6 +189,14 @@ final class NodeSearch {
     private Action waitInQueue(Duration atMost, long now) {
         Action.Obstacle obstacle = new Action.Obstacle(window.start(), () -> "no node has a free slot for the task");
         return new Action.Wait(ticket.await(selector.avoidedNodes(now), now), atMost, obstacle);
+    }
+
+    /** An ordered call mostly waits for the other calls of its key, which shows nothing about the node. */
+    private void reportRejection(List<Node> fullNodes, long now) {
+        TaskDefinition task = call.task();
+        if (!task.flow().isOrdered()) {
+            fullNodes.forEach(node -> environment.routing().verdict().breakers().onRejection(node, task.name(), now));
+        }
     }
 
     private String waitedText(long now) {
@@ -238,6 +247,7 @@ final class NodeSearch {
         }
         Duration left = Duration.ofNanos(Math.min(limit - now, window.deadline() - now));
         if (left.isNegative() || left.isZero()) {
+            reportRejection(RoleRouter.filter(capableNodes, selector::isBusy), now);
             return fail(view, noCandidate, "Waited " + waitedText(now));
         }
         Duration pause = startNextRound(view, capableNodes, now);

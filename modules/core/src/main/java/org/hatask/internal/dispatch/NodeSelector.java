@@ -224,7 +224,8 @@ final class NodeSelector {
         if (refused.refusal().isPermanent()) {
             incapableNodes.add(node.incarnation());
         }
-        if (refused.refusal() != Refusal.BUSY) {
+        // An attempt that expires before it starts has waited for a thread or a processor.
+        if (refused.refusal() != Refusal.BUSY && refused.refusal() != Refusal.TOO_LATE) {
             skip(node);
             return;
         }

@@ -18,4 +18,9 @@ public record HealthReport(String incarnation, List<String> overloaded, List<Str
         full = List.copyOf(full);
         calls = List.copyOf(calls);
     }
+
+    /** Returns whether a recent call of the task has succeeded on the node. */
+    boolean hasSuccess(String task) {
+        return calls.stream().anyMatch(counts -> counts.task().equals(task) && counts.successes() > 0);
+    }
 }

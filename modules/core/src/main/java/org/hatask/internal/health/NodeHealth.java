@@ -57,6 +57,7 @@ public final class NodeHealth implements NodeHealthGate {
     private final Clock clock;
     private final IdleSleep idleSleep;
     private final SlowNodes slowNodes;
+    private final Overloads overloads;
 
     private final Set<TrackedCall> callsInFlight = ConcurrentHashMap.newKeySet();
 
@@ -65,9 +66,6 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** The conditions that the listener has been notified of, by incarnation. */
     private final Map<String, NodeCondition> publishedConditions = new ConcurrentHashMap<>();
-
-    /** The overloads that delay a call of this node, by incarnation. */
-    private volatile Map<String, NodeCondition> overloads = Map.of();
 
     /** The reports at the last tick, by incarnation. */
     private volatile Map<String, HealthReport> lastReports = Map.of();
@@ -107,6 +105,7 @@ public final class NodeHealth implements NodeHealthGate {
         this.clock = clock;
         this.idleSleep = idleSleep;
         this.slowNodes = new SlowNodes(settings, listener, clock, nanoTime.getAsLong());
+        this.overloads = new Overloads(settings.window(), clock, nanoTime.getAsLong());
     }
 
     // --- dispatch
@@ -126,6 +125,18 @@ public final class NodeHealth implements NodeHealthGate {
     public boolean isFull(Node node, String task) {
         HealthReport report = lastReports.get(node.incarnation());
         return report != null && report.full().contains(task);
+    }
+
+    /** Returns whether calls of the task were waiting on the node at its last heartbeat. */
+    public boolean hasQueue(TaskDefinition task, Node node) {
+        HealthReport report = lastReports.get(node.incarnation());
+        return report != null && report.overloaded().contains(task.name());
+    }
+
+    @Override
+    public void onRejection(Node node, String task, long now) {
+        overloads.onRejection(node, task, now);
+        idleSleep.wake();
     }
 
     /** Returns whether calls should prefer other nodes, because the node is slow, and not too many nodes are slow or sick. */
@@ -225,7 +236,9 @@ public final class NodeHealth implements NodeHealthGate {
                     switch (unknown.cause()) {
                         case LOST -> HealthSignal.BAD;
                         case TIMED_OUT ->
-                            isCutShort() || hangsElsewhere(tookNanos) ? HealthSignal.NONE : HealthSignal.BAD;
+                            isCutShort() || isOverloaded() || hangsElsewhere(tookNanos)
+                                    ? HealthSignal.NONE
+                                    : HealthSignal.BAD;
                         case INTERRUPTED -> HealthSignal.NONE;
                     };
                 case Outcome.NotSent _,
@@ -239,6 +252,16 @@ public final class NodeHealth implements NodeHealthGate {
         /** Returns whether the caller had so little time left for the attempt that a timeout proves nothing. */
         private boolean isCutShort() {
             return attempt.deadlineNanos() - startNanos < attempt.timeout().toNanos() / 2;
+        }
+
+        /** Returns whether the node has more calls of the task than it can run. A node on which the task hangs has no successes. */
+        private boolean isOverloaded() {
+            Node node = breaker.node();
+            TaskDefinition task = attempt.task();
+            HealthReport report = lastReports.get(node.incarnation());
+            return report != null
+                    && (hasQueue(task, node) || overloads.hasRejected(node, task.name()))
+                    && report.hasSuccess(task.name());
         }
 
         /**
@@ -277,8 +300,7 @@ public final class NodeHealth implements NodeHealthGate {
             if (slotUse != null) {
                 return slotUse.waitingFor(now);
             }
-            HealthReport report = lastReports.get(breaker.node().incarnation());
-            return report != null && report.overloaded().contains(attempt.task().name()) ? now - startNanos : 0;
+            return hasQueue(attempt.task(), breaker.node()) ? now - startNanos : 0;
         }
     }
 
@@ -291,12 +313,13 @@ public final class NodeHealth implements NodeHealthGate {
         Map<String, HealthReport> latest = new LinkedHashMap<>();
         reports.get().forEach(report -> latest.put(report.incarnation(), report));
         lastReports = latest;
-        findOverloads(now);
+        overloads.update(view.get().members(), latest, findLongWaits(now), now);
         slowNodes.update(view.get().members(), latest, now);
         breakers.values().forEach(this::updateReachability);
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
         if (!callsInFlight.isEmpty()
+                || !overloads.isEmpty()
                 || publishedConditions.values().stream()
                         .anyMatch(condition -> condition.status() != BreakerStatus.UP)) {
             idleSleep.wake();
@@ -308,22 +331,19 @@ public final class NodeHealth implements NodeHealthGate {
         breakers.values().forEach(NodeBreaker::markReachable);
     }
 
-    private void findOverloads(long now) {
-        Map<String, NodeCondition> found = new HashMap<>();
+    /** Describes the long waits of this node's calls, by incarnation. */
+    private Map<String, String> findLongWaits(long now) {
+        Map<String, String> found = new HashMap<>();
         for (TrackedCall call : callsInFlight) {
-            Node node = call.breaker.node();
+            String incarnation = call.breaker.node().incarnation();
             TaskDefinition task = call.attempt.task();
-            if (!found.containsKey(node.incarnation())
+            if (!found.containsKey(incarnation)
                     && call.waitingFor(now) > task.direct().slowAfter().toNanos()) {
-                String reason = "calls of task " + task.name() + " wait for a "
-                        + (call.slotUse == null ? "thread" : "free slot");
-                NodeCondition before = overloads.get(node.incarnation());
-                found.put(
-                        node.incarnation(),
-                        new NodeCondition(BreakerStatus.UP, reason, before == null ? clock.instant() : before.since()));
+                String awaited = call.slotUse == null ? "thread" : "free slot";
+                found.put(incarnation, Overloads.describeWait(task.name(), awaited));
             }
         }
-        overloads = found;
+        return found;
     }
 
     private void syncMembers() {
@@ -417,9 +437,18 @@ public final class NodeHealth implements NodeHealthGate {
         return slowNodes.slowness(node);
     }
 
-    /** Returns the reason and the start of an overload that delays this node's calls to the given node, or null. */
+    /** Returns the reason and the start of the node's overload, or null. */
     public @Nullable NodeCondition overload(Node node) {
-        return overloads.get(node.incarnation());
+        return overloads.condition(node);
+    }
+
+    /** Returns the sorted ids of the nodes whose overload has been failing this node's calls for two windows. */
+    public List<String> overloadedNodes() {
+        return view.get().members().stream()
+                .filter(overloads::isLasting)
+                .map(Node::id)
+                .sorted()
+                .toList();
     }
 
     /** Returns whether so many nodes look sick or slow that none is excluded. */

@@ -24,6 +24,9 @@ public interface NodeHealthGate {
     /** Returns whether all slots of the task were taken at the last heartbeat of the node. */
     boolean isFull(Node node, String task);
 
+    /** Records that a call has failed without running, because the node had no room for it in time. */
+    void onRejection(Node node, String task, long now);
+
     /** Returns the health of a node. */
     NodeCondition condition(Node node);
 

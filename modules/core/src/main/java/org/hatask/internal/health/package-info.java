@@ -15,7 +15,8 @@
  *       <td>A link opens.
  *   <tr><th>sick ({@code NodeBreaker})
  *       <td>Too many of this node's calls were lost or have timed out ({@code FailureSettings}), or one call has used up a long
- *           timeout. A timeout does not count if the task hangs on the other nodes too. Or an operator has forced the circuit breaker open.
+ *           timeout. A timeout does not count if the task hangs on the other nodes too, or if its calls queue on the node
+ *           while some succeed there. Or an operator has forced the circuit breaker open.
  *       <td>Excluded from calls, within the limits of the {@code ExclusionGuard}.
  *       <td>Probing follows after a waiting time, the <em>quarantine</em>. Only the operator ends a forced state.
  *   <tr><th>probing ({@code NodeBreaker})
@@ -27,8 +28,8 @@
  *           the other nodes ({@code NodeComparison}). A set {@code slowAfter} needs no comparison.
  *       <td>Calls prefer other nodes with room, within the limits of the {@code ExclusionGuard}.
  *       <td>The counts age out.
- *   <tr><th>overloaded ({@code NodeHealth})
- *       <td>Calls wait for a slot, at this caller or on the node. Or calls without slots wait for a thread.
+ *   <tr><th>overloaded ({@code Overloads})
+ *       <td>Calls wait for a slot or a thread, at this caller or on the node. Or they are rejected after that wait.
  *       <td>None.
  *       <td>The evidence ends.
  *   <tr><th>starting ({@code OwnMarks})

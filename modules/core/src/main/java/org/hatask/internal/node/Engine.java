@@ -15,6 +15,7 @@ import org.hatask.internal.balance.AvoidingChooser;
 import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.balance.NodeChooser;
 import org.hatask.internal.balance.NodeLoads;
+import org.hatask.internal.balance.QueueAvoidingChooser;
 import org.hatask.internal.balance.TaskLoadBalancer;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeComponents;
@@ -204,8 +205,9 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
      */
     private NodeChooser newChooser() {
         NodeChooser balancer = new LoadBalancerNodeChooser(this::findLoadBalancer);
+        NodeChooser withRoom = new QueueAvoidingChooser(balancer, health::hasQueue, loads);
         return new AvoidingChooser(
-                new AvoidingChooser(balancer, (task, node) -> health.isAvoided(node)),
+                new AvoidingChooser(withRoom, (task, node) -> health.isAvoided(node)),
                 (task, node) -> task.placement().takesAnyNode() && transport.isLate(node));
     }
 

@@ -21,6 +21,7 @@ public final class FakeHealthGate implements NodeHealthGate {
     public final Set<String> unreachable = new HashSet<>();
     final Set<String> unhealthy = new HashSet<>();
     final Set<String> denying = new HashSet<>();
+    final List<String> rejectingNodes = new CopyOnWriteArrayList<>();
     final List<String> events = new CopyOnWriteArrayList<>();
 
     @Override
@@ -38,6 +39,11 @@ public final class FakeHealthGate implements NodeHealthGate {
     @Override
     public boolean isFull(Node node, String task) {
         return false;
+    }
+
+    @Override
+    public void onRejection(Node node, String task, long now) {
+        rejectingNodes.add(node.id());
     }
 
     @Override

@@ -234,7 +234,8 @@ public final class HaReporter {
                 groups,
                 departed,
                 coordination.status(),
-                new HaReport.FailureDetectionInfo(health.isPanic(), health.faultyNodes(), findings),
+                new HaReport.FailureDetectionInfo(
+                        health.isPanic(), health.faultyNodes(), health.overloadedNodes(), findings),
                 engine.components().standbyStatus(),
                 BlockingMasterTask.findAll(view, engine.tasks()),
                 engine.marks().work(),

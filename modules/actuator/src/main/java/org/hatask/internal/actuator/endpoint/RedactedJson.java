@@ -69,6 +69,7 @@ final class RedactedJson extends ValueSerializerModifier {
             open(HaReport.DepartureInfo.class, "id incarnation"),
             open(HaReport.MemberInfo.class, "id incarnation version uri leads state zone labels tasksNotHere"),
             open(HaReport.FailureDetectionInfo.class, "faultyNodes"),
+            open(HaReport.FailureDetectionInfo.class, "overloadedNodes"),
             open(HaReport.EventInfo.class, "node"),
             open(HaReport.TaskReport.class, "task nodes missingOn excludedOn byNode"),
             open(HaReport.BlockedCallsInfo.class, "task node"),

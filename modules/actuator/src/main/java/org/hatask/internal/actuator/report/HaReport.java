@@ -452,9 +452,11 @@ public record HaReport(
      *
      * @param panic whether so many nodes are sick or slow that none is excluded from calls
      * @param faultyNodes the ids of the sick nodes that are themselves the cause, which timeouts alone do not show, and of the nodes that stay slow
+     * @param overloadedNodes the ids of the nodes whose overload keeps failing calls of this node
      * @param findings the nodes that are starting or unfit, or that keep failing a task
      */
-    public record FailureDetectionInfo(boolean panic, List<String> faultyNodes, List<VisibleMark> findings) {}
+    public record FailureDetectionInfo(
+            boolean panic, List<String> faultyNodes, List<String> overloadedNodes, List<VisibleMark> findings) {}
 
     /**
      * The load of a node.

@@ -81,7 +81,13 @@ final class NodeCheck implements Check {
                 .forEach(mark -> found.add(unfit(input, node, mark)));
         switch (health.status()) {
             case UP, STARTING, UNFIT, FAILING -> {}
-            case OVERLOADED -> found.add(info(Runbook.NODE_OVERLOADED, node.id(), text, health.since()));
+            case OVERLOADED -> {
+                String remedy = "Add nodes, or make fewer calls";
+                found.add(
+                        input.failureDetection().overloadedNodes().contains(node.id())
+                                ? warning(Runbook.NODE_OVERLOADED, node.id(), text, health.since(), remedy)
+                                : info(Runbook.NODE_OVERLOADED, node.id(), text, health.since()));
+            }
             case UNREACHABLE -> {
                 if (isUnreachableWorker(input, node)) {
                     LinkProblem link = input.linkProblem(node);

@@ -220,7 +220,8 @@ final class SimulatedNode implements HealthListener {
                 List.of(),
                 cluster.departures(),
                 cluster.coordinationStatus(),
-                new HaReport.FailureDetectionInfo(health.isPanic(), health.faultyNodes(), visibleMarks),
+                new HaReport.FailureDetectionInfo(
+                        health.isPanic(), health.faultyNodes(), health.overloadedNodes(), visibleMarks),
                 null,
                 BlockingMasterTask.findAll(view, cluster.tasks),
                 work,

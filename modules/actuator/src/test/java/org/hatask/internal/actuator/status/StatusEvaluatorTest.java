@@ -59,7 +59,7 @@ class StatusEvaluatorTest {
     private List<HaReport.GroupInfo> groups = List.of();
     private List<HaReport.DepartureInfo> departed = List.of();
     private HaReport.FailureDetectionInfo failureDetection =
-            new HaReport.FailureDetectionInfo(false, List.of(), List.of());
+            new HaReport.FailureDetectionInfo(false, List.of(), List.of(), List.of());
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
     private DurableStatus durable = new DurableStatus(
@@ -640,7 +640,7 @@ class StatusEvaluatorTest {
         departed = List.of(
                 new HaReport.DepartureInfo("n8", "h", NOON, HaReport.Departure.IN_ORDER),
                 new HaReport.DepartureInfo("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
-        failureDetection = new HaReport.FailureDetectionInfo(true, List.of("n2"), List.of());
+        failureDetection = new HaReport.FailureDetectionInfo(true, List.of("n2"), List.of(), List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY), member("n3", "c", "UP", LOST));
 
@@ -696,7 +696,10 @@ class StatusEvaluatorTest {
     @Test
     void marksAndTimeoutsThatOnlySteerTheWorkAreNoConcern() {
         failureDetection = new HaReport.FailureDetectionInfo(
-                true, List.of(), List.of(new VisibleMark("n1", VisibleMark.Kind.FAILING, "mail", "fails", NOON)));
+                true,
+                List.of(),
+                List.of(),
+                List.of(new VisibleMark("n1", VisibleMark.Kind.FAILING, "mail", "fails", NOON)));
 
         assertThat(evaluate(member("n1", "a", "UP", new HaReport.HealthInfo(HealthStatus.SICK, "timeouts", NOON)))
                         .concerns())
@@ -768,7 +771,10 @@ class StatusEvaluatorTest {
         storedRoles = Set.of(Role.WORKER, Role.ANY);
         missingLabels = new MissingLabels(Map.of("render", Set.of("gpu"), "scan", Set.of("eu")), Map.of());
         failureDetection = new HaReport.FailureDetectionInfo(
-                false, List.of("n1"), List.of(new VisibleMark("n1", VisibleMark.Kind.UNFIT, null, "disk full", NOON)));
+                false,
+                List.of("n1"),
+                List.of(),
+                List.of(new VisibleMark("n1", VisibleMark.Kind.UNFIT, null, "disk full", NOON)));
 
         List<Finding> findings = status(
                         member("n1", "a", "DRAINED", new HaReport.HealthInfo(HealthStatus.SICK, "slow", NOON)))
