@@ -29,7 +29,7 @@ final class TimeoutLimit {
     private long cutAt;
     private long neededAt;
 
-    /** Calls that have started before this time say nothing about the last cut. */
+    /** A slow call that has started before this time says nothing about the last cut. */
     private long judgedFrom;
 
     /** If no call has ever been quick, no limit can make the calls quick. */
@@ -61,8 +61,8 @@ final class TimeoutLimit {
 
     synchronized void onReturn(long start, long timeout, long now) {
         returns = returns + 1;
-        if (start - judgedFrom >= 0) {
-            double used = Math.min(1, (double) (now - start) / timeout);
+        double used = Math.min(1, (double) (now - start) / timeout);
+        if (start - (used < 0.5 ? cutAt : judgedFrom) >= 0) {
             timeUsed = timeUsed + (used - timeUsed) / Math.min(8, returns);
             lastReturnAt = now;
             lastUsed = used;
@@ -86,10 +86,13 @@ final class TimeoutLimit {
         } else if (running >= 2
                 && hasSlowedDown(timeout, now)
                 && (!cutHasFailed || (now - cutAt) / PAUSE_IN_TIMEOUTS > timeout)) {
-            limitAtCut = Math.clamp((returns - returnsAtStart) / 3, 1, running / 2);
+            long finished = Math.max(1, returns - returnsAtStart);
+            limitAtCut = Math.clamp(finished / 3, 1, running / 2);
             limit = limitAtCut;
             cutAt = neededAt = now;
-            judgedFrom = isAsync ? now + timeout : now;
+            // The work of a cancelled future may go on, so the next calls wait until the node has done the surplus.
+            double surplus = isAsync ? Math.max(0, running - finished) : 0;
+            judgedFrom = now + (long) (Math.min(3 * surplus / finished, PAUSE_IN_TIMEOUTS) * timeout);
             cutHasFailed = false;
             timeUsed = lastUsed = 0.5;
         }

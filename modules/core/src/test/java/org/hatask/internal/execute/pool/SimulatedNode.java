@@ -57,17 +57,25 @@ final class SimulatedNode {
 
     private final int processors;
     private final int timeout;
+    private final boolean isAsync;
     private final Throttle throttle;
     private final WaitLimit waitLimit = new WaitLimit();
     private final Random random = new Random(1);
     private final Deque<Call> queue = new ArrayDeque<>();
     private final List<Call> running = new ArrayList<>();
+    private final List<Call> abandoned = new ArrayList<>();
     private int now;
 
     SimulatedNode(int processors, int timeoutMillis) {
+        this(processors, timeoutMillis, false);
+    }
+
+    /** @param isAsync whether the calls return futures, whose work goes on after a timeout */
+    SimulatedNode(int processors, int timeoutMillis, boolean isAsync) {
+        this.isAsync = isAsync;
         this.processors = processors;
         this.timeout = timeoutMillis;
-        this.throttle = new Throttle(processors, false, 0);
+        this.throttle = new Throttle(processors, isAsync, 0);
     }
 
     Call call(Work work) {
@@ -111,6 +119,10 @@ final class SimulatedNode {
         double share = Math.min(
                 1, (double) processors / running.stream().filter(Call::computes).count());
         int free = responds.test(running.size()) ? connections : 0;
+        for (Call call : abandoned) {
+            call.waited += free-- > 0 ? 1 : 0;
+        }
+        abandoned.removeIf(call -> call.waited >= call.work.waits());
         for (Call call : running) {
             if (call.computes()) {
                 call.computed += share;
@@ -146,6 +158,9 @@ final class SimulatedNode {
             throttle.onReturn(nanos(call.started), nanos(timeout), nanos(now));
         } else if (now - call.arrived >= timeout) {
             timeouts++;
+            if (isAsync) {
+                abandoned.add(call);
+            }
             throttle.onTimeout(nanos(call.started), call.returnsAtStart, nanos(timeout), nanos(now));
         } else {
             return false;

@@ -92,6 +92,21 @@ class ThrottleTest {
         assertThat(node.hasHadLimit).isFalse();
     }
 
+    @ParameterizedTest
+    @ValueSource(doubles = {1.15, 1.3, 2, 5})
+    void futuresRecoverAlthoughTheirWorkGoesOnAfterTheTimeout(double overload) {
+        SimulatedNode node = new SimulatedNode(2, 1000, true);
+        node.threads = 10_000;
+        node.connections = 10;
+        Work work = new Work(100, 0);
+        node.load(2000, 65, _ -> work);
+        node.load(15_000, overload * 100, _ -> work);
+
+        List<Call> later = node.load(20_000, overload * 100, _ -> work);
+
+        assertThat(successes(later) / 2000.0).isGreaterThan(0.9);
+    }
+
     @Test
     void aSuddenBurstOnASmallPoolGetsALimit() {
         SimulatedNode node = new SimulatedNode(2, 1000);
