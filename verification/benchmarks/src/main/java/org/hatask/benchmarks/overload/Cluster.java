@@ -40,7 +40,7 @@ final class Cluster implements AutoCloseable {
         try {
             cluster.startNodes(settings);
             cluster.requestAll("await-members " + cluster.nodes.size());
-            cluster.requestAll("call-empty " + load.name() + " " + 3 * samples(load));
+            cluster.requestAll("call-empty " + load.name() + " " + (load == Load.MEMORY ? 300 : 1500));
             ChildProcess.awaitCompilersIdle(cluster.nodes);
             return cluster;
         } catch (IOException | InterruptedException | RuntimeException e) {
@@ -51,6 +51,10 @@ final class Cluster implements AutoCloseable {
 
     private void startNodes(Settings settings) throws IOException {
         String name = UUID.randomUUID().toString();
+        // On one core, the C2 compiler takes much of the capacity for minutes. But without it, TLS is too slow for large arguments.
+        List<String> javaOptions =
+                new ArrayList<>(List.of("-Xmx256m", "-XX:TieredStopAtLevel=" + (peer == Peer.CALLER ? 4 : 1)));
+        javaOptions.addAll(settings.javaOptions());
         for (int i = 0; i < (peer == Peer.NONE ? 1 : 2); i++) {
             List<String> arguments = new ArrayList<>(List.of(
                     "overload-node",
@@ -61,7 +65,7 @@ final class Cluster implements AutoCloseable {
             List<String> launcher = settings.cores().isEmpty()
                     ? List.of()
                     : List.of("taskset", "-c", settings.cores().get(i).toString());
-            nodes.add(ChildProcess.startThrough(launcher, settings.javaOptions(), arguments.toArray(String[]::new)));
+            nodes.add(ChildProcess.startThrough(launcher, javaOptions, arguments.toArray(String[]::new)));
         }
     }
 

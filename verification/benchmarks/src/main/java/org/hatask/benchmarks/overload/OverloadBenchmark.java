@@ -66,8 +66,7 @@ public final class OverloadBenchmark implements Callable<Integer> {
             Cluster.Settings settings = new Cluster.Settings(
                     zooKeeper.getConnectString(),
                     List.of(core, core == 1 ? 0 : 1),
-                    // On one core, the C2 compiler would take much of the capacity for minutes.
-                    javaOptions.withDefaults("-Xmx256m", "-XX:TieredStopAtLevel=1"),
+                    javaOptions.withDefaults(),
                     properties);
             System.out.println(Score.HEADER);
             for (int round = 0; round < rounds; round++) {

@@ -18,7 +18,7 @@ class KillUnderLoadTest {
 
     @Test
     void theSurvivorOfTwoBusyNodesKeepsFinishingCalls() throws Exception {
-        List<String> javaOptions = List.of("-Xmx256m", "-XX:ActiveProcessorCount=1", "-XX:TieredStopAtLevel=1");
+        List<String> javaOptions = List.of("-XX:ActiveProcessorCount=1");
         try (TestingServer zooKeeper = TestZooKeeper.start(Benchmarks.ZOOKEEPER_TICK_MILLIS);
                 Cluster cluster = Cluster.start(
                         new Cluster.Settings(zooKeeper.getConnectString(), List.of(), javaOptions, List.of()),
