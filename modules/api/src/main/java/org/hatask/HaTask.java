@@ -235,7 +235,7 @@ public @interface HaTask {
 
     /**
      * Limits how many calls of this task one node runs at once. Further calls wait. Use a low number for work that
-     * needs a processor or much memory. The default, 0, lets HA Task choose.
+     * needs much memory. With the default, 0, the node limits the calls only in an overload.
      *
      * <pre>
      * &#64;HaTask(slots = 2)
