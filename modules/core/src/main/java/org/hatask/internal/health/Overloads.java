@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class Overloads {
 
     /** Bridges the gaps between the rejections of a task that has only a few calls a second. */
-    private static final long REJECTION_COUNTS_NANOS = Duration.ofSeconds(15).toNanos();
+    private static final long REJECTION_COUNTS_NANOS = Duration.ofSeconds(30).toNanos();
 
     /** By how much the time with a queue must exceed the time without one. */
     private static final long QUEUE_LEAD_NANOS = Duration.ofSeconds(5).toNanos();

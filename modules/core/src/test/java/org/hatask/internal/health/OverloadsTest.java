@@ -48,7 +48,7 @@ class OverloadsTest {
         assertThat(health.overloadedNodes()).containsExactly("n2");
         assertThat(health.faultyNodes()).isEmpty();
 
-        fixture.advanceSeconds(10);
+        fixture.advanceSeconds(25);
         assertThat(health.overload(n2)).isNull();
         assertThat(health.overloadedNodes()).isEmpty();
     }
