@@ -316,9 +316,12 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
             return;
         }
         if (stopState.hasStarted()) {
-            call.job().observeRunning(computingRounds, now - startedNanos);
-        } else if (call.job().observeWaiting()) {
-            // The limit may have begun after the attempt was queued.
+            call.job().observeRunning(computingRounds, startedNanos, now);
+            return;
+        }
+        call.job().observeQueued();
+        // The limit may have begun after the attempt was queued, or its pool may wait for a processor.
+        if (now - acceptedNanos >= TimeUnit.MILLISECONDS.toNanos(Watchdog.WATCH_MILLIS)) {
             markWaiting(call.leaveQueue());
         }
     }
@@ -327,13 +330,8 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     void reportFinish(boolean hasReturned, long now) {
         Throttled call = throttled;
         if (call != null) {
-            call.job().onFinish(startedNanos, hasReturned, isOverdue(now) || (isCancelled() && isAtDeadline(now)), now);
+            call.job().onFinish(startedNanos, hasReturned, isCancelled(), now);
         }
-    }
-
-    /** Returns whether a cancellation stands for a timeout, which expires at the caller first, and so arrives a little early. */
-    boolean isAtDeadline(long now) {
-        return Duration.ofNanos(attempt.deadlineNanos() - now).compareTo(attempt.timeout().dividedBy(10)) < 0;
     }
 
     StopState stopState() {

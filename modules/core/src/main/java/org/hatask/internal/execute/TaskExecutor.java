@@ -318,7 +318,10 @@ public final class TaskExecutor implements AutoCloseable {
     /** Creates the job that runs the attempt. It is throttled unless slots limit the task. */
     private Runnable jobOf(RunningAttempt runningAttempt, PoolKind source, FairPool pool) {
         Attempt attempt = runningAttempt.details();
-        Runnable body = () -> executeOnSuitableThread(runningAttempt);
+        Runnable body = () -> threads.runOnSuitableThread(runningAttempt.task(), () -> {
+            execute(runningAttempt);
+            return runningAttempt.stopState().hasStarted();
+        });
         if (runningAttempt.isDurable() || attempt.task().flow().slots() > 0) {
             return body;
         }
@@ -326,7 +329,8 @@ public final class TaskExecutor implements AutoCloseable {
         ThrottledJob job = new ThrottledJob(
                 threads.throttle(attempt.task(), attempt.depth(), accepted),
                 source == PoolKind.REMOTE,
-                attempt.deadlineNanos() - accepted,
+                accepted,
+                attempt.deadlineNanos(),
                 body);
         runningAttempt.releaseSlotWith(() -> {
             if (job.release()) {
@@ -335,14 +339,6 @@ public final class TaskExecutor implements AutoCloseable {
         });
         runningAttempt.throttleAs(job, () -> pool.remove(runningAttempt.task(), job));
         return job;
-    }
-
-    private void executeOnSuitableThread(RunningAttempt runningAttempt) {
-        try {
-            threads.runOnSuitableThread(runningAttempt.task(), () -> execute(runningAttempt));
-        } catch (OutOfMemoryError noThread) {
-            attempts.finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
-        }
     }
 
     private Outcome.Refused busyRefusal(RunningAttempt runningAttempt) {
@@ -464,7 +460,9 @@ public final class TaskExecutor implements AutoCloseable {
             attempts.recordSuccess(runningAttempt.task(), tookNanos);
         }
         Attempt attempt = runningAttempt.details();
-        boolean timedOut = outcome instanceof Outcome.Cancelled && runningAttempt.isAtDeadline(nanoTime.getAsLong());
+        // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
+        boolean timedOut = outcome instanceof Outcome.Cancelled
+                && runningAttempt.remaining().compareTo(attempt.timeout().dividedBy(10)) < 0;
         Outcome reported = timedOut ? new Outcome.Unknown("the caller timed out", true) : outcome;
         if ((reported instanceof Outcome.Failed failed && !failed.isCausedBy(SnoozeException.class))
                 || (reported instanceof Outcome.Unknown unknown && unknown.timedOut())) {

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.execute.pool.ExecutorSettings;
@@ -82,11 +83,18 @@ class TaskExecutorOverloadTest extends TaskExecutorFixture {
     void aLightTaskGetsVirtualThreadsUntilItComputes() {
         await().atMost(LONG).pollInterval(Duration.ofMillis(1)).until(this::runsOnVirtualThread);
 
-        outcomes.add(withVirtualThreads("context", this::compute));
+        for (boolean isVirtual = false; !isVirtual; ) {
+            CompletableFuture<Boolean> started = new CompletableFuture<>();
+            outcomes.add(withVirtualThreads("context", () -> {
+                started.complete(Thread.currentThread().isVirtual());
+                return Thread.currentThread().isVirtual() ? compute() : "sampled";
+            }));
+            isVirtual = started.join();
+        }
 
         // With one processor, the computing call holds the only carrier.
         if (PROCESSORS > 1) {
-            await().atMost(LONG).until(() -> !runsOnVirtualThread());
+            await().atMost(LONG).until(() -> IntStream.range(0, 10).noneMatch(_ -> runsOnVirtualThread()));
         }
         mayReturn.set(true);
         assertAllSucceed();

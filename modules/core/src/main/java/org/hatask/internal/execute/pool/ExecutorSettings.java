@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param threads the value of {@code ha.executor.threads}, at least 1; null if the property is not set
  * @param queueCapacity the value of {@code ha.executor.queue-capacity}, 0 or more; null if the property is not set
- * @param virtualThreads whether attempts run on virtual threads
+ * @param virtualThreads whether attempts {@linkplain ThreadChoice may run} on virtual threads
  */
 public record ExecutorSettings(
         @Nullable Integer threads, @Nullable Integer queueCapacity, boolean virtualThreads) {

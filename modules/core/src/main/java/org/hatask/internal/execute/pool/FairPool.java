@@ -87,9 +87,10 @@ public final class FairPool {
 
             Deque<Runnable> queue = queuesByTask.computeIfAbsent(task, name -> new ArrayDeque<>());
             queue.add(body);
+            // First, so that a call that makes room in its throttle now sees this job.
+            waitingCount++;
             int available = available(task, queue);
             mustWait = queue.size() > available;
-            waitingCount++;
             PoolJob ownJob = currentJob.get();
             // If the current thread has released its slot early, its job is about to return,
             // so that thread can take the new job.

@@ -9,13 +9,22 @@ final class ProcessorLimit {
     /** A call that has computed for this many rounds in a row is <em>long</em>. */
     static final int LONG_ROUNDS = 4;
 
-    /** Keeps the processors busy while a call starts or ends. */
-    private final int few;
+    /** A queue that stays long for this many rounds is a <em>backlog</em>. */
+    private static final int BACKLOG_ROUNDS = 20;
+
+    /** The part of the surplus calls by which the limit falls in one round. One sample can be wrong. */
+    private static final double FALL = 1 / 8.0;
+
+    private final int processors;
+
+    /** So many computing calls keep the processors busy while a call starts or ends. */
+    private final int enoughCalls;
 
     /** Applies while the calls have time to spare, so that a few long calls do not delay the short ones. */
-    private final int many;
+    private final int toleratedCalls;
 
     private double limit = Throttle.NONE;
+    private int roundsWithLongQueue;
 
     // The sample of the current round.
     private int computing;
@@ -23,13 +32,14 @@ final class ProcessorLimit {
     private int computingLong;
 
     ProcessorLimit(int processors) {
-        this.few = 2 * processors;
-        this.many = Math.max(8, few);
+        this.processors = processors;
+        this.enoughCalls = 2 * processors;
+        this.toleratedCalls = Math.max(8, enoughCalls);
     }
 
     /** Returns the number of running calls below which no limit can apply. */
     int lowest() {
-        return few;
+        return enoughCalls;
     }
 
     /** Adds a call that has computed in this number of rounds in a row, including the current one. */
@@ -41,17 +51,23 @@ final class ProcessorLimit {
     }
 
     /** Ends the round, and returns how many calls may run in the next one. */
-    int endRound(int running, boolean hasTimeToSpare) {
-        // Short calls may pass the long ones, until there are twice as many long ones.
-        int least = hasTimeToSpare ? Math.clamp(computingLong + few, many, 2 * many) : few;
+    int endRound(int running, int queued, boolean hasTimeToSpare) {
+        roundsWithLongQueue = queued > toleratedCalls ? Math.min(roundsWithLongQueue + 1, BACKLOG_ROUNDS) : 0;
+        // Short calls may pass the long ones. Behind a backlog they wait anyway, and more calls would only need more memory.
+        int lowestLimit = hasTimeToSpare && roundsWithLongQueue < BACKLOG_ROUNDS
+                ? Math.clamp(computingLong + enoughCalls, toleratedCalls, 2 * toleratedCalls)
+                : enoughCalls;
         // Calls that mostly wait need many slots to keep the processors busy.
-        int most = Math.max(least, running - computing);
+        int notComputing = running - computing;
+        int mayCompute = Math.max(lowestLimit, notComputing);
+        boolean isCrowded = computingAgain >= Math.max(Math.min(lowestLimit, toleratedCalls), notComputing);
         if (running == 0) {
             limit = Throttle.NONE;
-        } else if (computingAgain >= Math.min(most, Math.max(many, running - computing))) {
-            limit = Math.max(least, Math.min(limit, running) - Math.max(0, computingAgain - most) / 16.0);
-        } else if (computing < most) {
-            limit = Math.min(Throttle.NONE, limit * (computing == 0 ? 1.25 : 1) + 1);
+        } else if (isCrowded) {
+            int surplus = Math.max(0, computingAgain - mayCompute);
+            limit = Math.max(lowestLimit, Math.min(limit, running) - FALL * surplus);
+        } else if (computing < mayCompute) {
+            limit = Math.min(Throttle.NONE, limit * (computing <= processors ? 1.25 : 1) + 1);
         }
         computing = computingAgain = computingLong = 0;
         return (int) limit;

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.BooleanSupplier;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
@@ -134,14 +135,18 @@ public final class TaskPools {
                                 now));
     }
 
-    /** Runs an attempt of the task, on a platform thread if the current one is virtual and {@link ThreadChoice} says so. */
-    public void runOnSuitableThread(String task, Runnable attempt) {
+    /**
+     * Runs an attempt of the task, on a platform thread if the current one is virtual and {@link ThreadChoice} says so.
+     *
+     * @param attempt returns whether it has started, instead of being refused
+     */
+    public void runOnSuitableThread(String task, BooleanSupplier attempt) {
         if (Thread.currentThread().isVirtual()) {
             threadChoices
                     .computeIfAbsent(task, _ -> new ThreadChoice(platformThreads))
                     .run(attempt);
         } else {
-            attempt.run();
+            attempt.getAsBoolean();
         }
     }
 

@@ -3,7 +3,9 @@ package org.hatask.internal.execute.pool;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
 /**
  * Chooses the kind of thread for the attempts of one task, if the application uses virtual threads. A virtual thread that computes keeps
@@ -13,9 +15,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class ThreadChoice {
 
     /** A task that is called less often does not notice the price of a new platform thread. */
-    static final int LIGHT_IN_A_ROW = 100;
+    private static final int LIGHT_IN_A_ROW = 100;
 
-    static final int MAX_PLATFORM_THREADS = 200;
+    private static final int MAX_PLATFORM_THREADS = 200;
+
+    /** One of this many attempts of a light task is measured again, because the task can change. */
+    private static final int SAMPLE_INTERVAL = 64;
 
     private static final long LIGHT_PROCESSOR_TIME = Duration.ofMillis(5).toNanos();
 
@@ -27,33 +32,38 @@ final class ThreadChoice {
         this.platformThreads = platformThreads;
     }
 
-    /**
-     * Runs the attempt on the current virtual thread, or on a new platform thread for which the current one waits.
-     *
-     * @throws OutOfMemoryError if no thread can be started; the attempt has not run then
-     */
-    void run(Runnable attempt) {
-        if (lightInARow.get() >= LIGHT_IN_A_ROW || onPlatformThreads.get() >= MAX_PLATFORM_THREADS) {
-            attempt.run();
-            return;
+    /** Runs the attempt on the current virtual thread, or on a new platform thread for which the current one waits. */
+    void run(BooleanSupplier attempt) {
+        boolean isLight = lightInARow.get() >= LIGHT_IN_A_ROW
+                && ThreadLocalRandom.current().nextInt(SAMPLE_INTERVAL) != 0;
+        if (isLight || onPlatformThreads.get() >= MAX_PLATFORM_THREADS || !tryOnPlatformThread(attempt)) {
+            attempt.getAsBoolean();
         }
+    }
+
+    private boolean tryOnPlatformThread(BooleanSupplier attempt) {
         Semaphore ended = new Semaphore(0);
         onPlatformThreads.incrementAndGet();
         try {
-            platformThreads.newThread(() -> runAndMeasure(attempt, ended)).start();
+            try {
+                platformThreads.newThread(() -> runAndMeasure(attempt, ended)).start();
+            } catch (OutOfMemoryError noThread) {
+                return false;
+            }
             ended.acquireUninterruptibly();
+            return true;
         } finally {
             onPlatformThreads.decrementAndGet();
         }
     }
 
-    private void runAndMeasure(Runnable attempt, Semaphore ended) {
+    private void runAndMeasure(BooleanSupplier attempt, Semaphore ended) {
         try {
-            attempt.run();
-            if (ThreadActivity.processorTime() < LIGHT_PROCESSOR_TIME) {
-                lightInARow.incrementAndGet();
-            } else {
+            boolean hasStarted = attempt.getAsBoolean();
+            if (ThreadActivity.processorTime() >= LIGHT_PROCESSOR_TIME) {
                 onComputing();
+            } else if (hasStarted) {
+                lightInARow.updateAndGet(count -> Math.min(count + 1, LIGHT_IN_A_ROW));
             }
         } finally {
             ended.release();

@@ -31,7 +31,7 @@ public final class Throttle {
 
     // The sample of the current round.
     private int seenStuck;
-    private boolean seenWaiting;
+    private int seenQueued;
     private boolean seenLate;
 
     /** @param isAsync whether the task returns a future */
@@ -63,7 +63,7 @@ public final class Throttle {
         return limit >= NONE ? NONE : Math.max(limit - running(), limit / 2 - (isRemote ? remote : local).get());
     }
 
-    /** Counts a call as running, and returns the value to pass to {@link #onTimeout}. */
+    /** Counts a call as running, and returns how many calls have returned so far. */
     long onStart(boolean isRemote) {
         (isRemote ? remote : local).incrementAndGet();
         return timeouts.returns();
@@ -73,8 +73,8 @@ public final class Throttle {
         (isRemote ? remote : local).decrementAndGet();
     }
 
-    void onReturn(long start, long timeout, long now) {
-        timeouts.onReturn(start, timeout, now);
+    void onReturn(long start, long timeout, boolean isLate, long now) {
+        timeouts.onReturn(start, timeout, isLate, now);
     }
 
     void onTimeout(long start, long returnsAtStart, long timeout, long now) {
@@ -82,8 +82,8 @@ public final class Throttle {
     }
 
     /** Adds a call that has not started to the sample of this round. */
-    void observeWaiting() {
-        seenWaiting = true;
+    void observeQueued() {
+        seenQueued++;
     }
 
     /** Adds a running call, which has computed in this number of rounds in a row, to the sample of this round. */
@@ -98,10 +98,10 @@ public final class Throttle {
 
     void endRound(long now) {
         boolean hasTimeToSpare = !seenLate && timeouts.timeUsed() <= SPARE_SHARE;
-        processorLimit = processors.endRound(Math.max(0, running() - seenStuck), hasTimeToSpare);
-        timeouts.endRound(seenWaiting, now);
+        processorLimit = processors.endRound(Math.max(0, running() - seenStuck), seenQueued, hasTimeToSpare);
+        timeouts.endRound(seenQueued > 0, now);
         stuck = seenStuck;
-        seenStuck = 0;
-        seenWaiting = seenLate = false;
+        seenStuck = seenQueued = 0;
+        seenLate = false;
     }
 }

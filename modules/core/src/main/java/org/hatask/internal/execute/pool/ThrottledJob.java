@@ -7,16 +7,19 @@ public final class ThrottledJob implements Runnable {
 
     private final Throttle throttle;
     private final boolean isRemote;
+    private final long deadline;
     private final long timeout;
     private final Runnable body;
     private final AtomicBoolean isCounted = new AtomicBoolean();
+    private final AtomicBoolean hasTimedOut = new AtomicBoolean();
     private volatile long returnsAtStart;
 
-    /** @param timeout the nanoseconds that the call had left when this node received it */
-    public ThrottledJob(Throttle throttle, boolean isRemote, long timeout, Runnable body) {
+    /** @param accepted the time at which this node received the call */
+    public ThrottledJob(Throttle throttle, boolean isRemote, long accepted, long deadline, Runnable body) {
         this.throttle = throttle;
         this.isRemote = isRemote;
-        this.timeout = Math.max(1, timeout);
+        this.deadline = deadline;
+        this.timeout = Math.max(1, deadline - accepted);
         this.body = body;
     }
 
@@ -48,27 +51,37 @@ public final class ThrottledJob implements Runnable {
         return throttle.hasLimit();
     }
 
-    /** Shows the throttle that the call has not started, and returns whether a limit can be the cause. */
-    public boolean observeWaiting() {
-        throttle.observeWaiting();
-        return throttle.hasLimit();
+    /** Shows the throttle that the call has not started. */
+    public void observeQueued() {
+        throttle.observeQueued();
     }
 
-    public void observeRunning(int computingRounds, long age) {
-        throttle.observeRunning(computingRounds, age, timeout);
+    /** Shows the throttle a running call, and its timeout, because the method may ignore the interrupt. */
+    public void observeRunning(int computingRounds, long start, long now) {
+        throttle.observeRunning(computingRounds, now - start, timeout);
+        if (now - deadline >= 0) {
+            reportTimeout(start, now);
+        }
     }
 
     /**
      * Reports the end of the method or of its future.
      *
      * @param hasReturned whether there is a result, even a late one
-     * @param hasTimedOut whether the time of the call had ended
      */
-    public void onFinish(long start, boolean hasReturned, boolean hasTimedOut, long now) {
+    public void onFinish(long start, boolean hasReturned, boolean isCancelled, long now) {
+        // A timeout expires at the caller first, and then arrives a little early, as a cancellation.
+        boolean isLate = deadline - now <= (isCancelled ? timeout / 10 : 0);
         if (hasReturned) {
-            throttle.onReturn(start, timeout, now);
+            throttle.onReturn(start, timeout, isLate, now);
         }
-        if (hasTimedOut) {
+        if (isLate) {
+            reportTimeout(start, now);
+        }
+    }
+
+    private void reportTimeout(long start, long now) {
+        if (!hasTimedOut.getAndSet(true)) {
             throttle.onTimeout(start, returnsAtStart, timeout, now);
         }
     }

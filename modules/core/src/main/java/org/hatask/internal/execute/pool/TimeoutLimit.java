@@ -17,6 +17,14 @@ final class TimeoutLimit {
     /** After a cut that has not helped, this many timeouts pass before the next one. */
     private static final int PAUSE_IN_TIMEOUTS = 20;
 
+    // Shares of the timeout.
+    private static final double TARGET = 0.5;
+    private static final double SLOW = 0.7;
+    private static final double CLEARLY_SLOWER = 0.15;
+
+    /** A limit ends when it has fallen to this part of its first value, and by more than a single call can cause. */
+    private static final double LOWEST_PART = 0.75;
+
     private final boolean isAsync;
 
     private volatile double limit = Throttle.NONE;
@@ -37,6 +45,7 @@ final class TimeoutLimit {
 
     private boolean cutHasFailed;
     private long lastReturnAt;
+    private long lastQuickReturnAt;
     private double lastUsed;
 
     /** @param isAsync whether the calls return futures, whose work can go on after their timeout */
@@ -59,14 +68,23 @@ final class TimeoutLimit {
         return timeUsed;
     }
 
-    synchronized void onReturn(long start, long timeout, long now) {
+    /** @param isLate whether the call has been reported as a timeout */
+    synchronized void onReturn(long start, long timeout, boolean isLate, long now) {
         returns = returns + 1;
         double used = Math.min(1, (double) (now - start) / timeout);
-        if (start - (used < 0.5 ? cutAt : judgedFrom) >= 0) {
-            timeUsed = timeUsed + (used - timeUsed) / Math.min(8, returns);
-            lastReturnAt = now;
-            lastUsed = used;
-            hasBeenQuick |= used < 0.5;
+        boolean isQuick = used < TARGET;
+        boolean hasHung = isLate && hasBeenQuick && now - lastQuickReturnAt < timeout / 4;
+        if (start - (isQuick ? cutAt : judgedFrom) < 0 || hasHung) {
+            return;
+        }
+        timeUsed = timeUsed + (used - timeUsed) / Math.min(8, returns);
+        lastReturnAt = now;
+        lastUsed = used;
+        if (isQuick) {
+            hasBeenQuick = true;
+            lastQuickReturnAt = now;
+        }
+        if (!isLate) {
             adjust(used, timeout, now);
         }
     }
@@ -94,20 +112,20 @@ final class TimeoutLimit {
             double surplus = isAsync ? Math.max(0, running - finished) : 0;
             judgedFrom = now + (long) (Math.min(3 * surplus / finished, PAUSE_IN_TIMEOUTS) * timeout);
             cutHasFailed = false;
-            timeUsed = lastUsed = 0.5;
+            timeUsed = lastUsed = TARGET;
         }
     }
 
     private boolean hasSlowedDown(long timeout, long now) {
         // After a sudden burst, the average has no time to rise before the last call returns.
-        boolean roseAndStopped = lastUsed > Math.max(0.5, timeUsed + 0.15) && now - lastReturnAt > timeout / 2;
-        return hasBeenQuick && (timeUsed > 0.7 || roseAndStopped);
+        boolean roseAndStopped = lastUsed > Math.max(TARGET, timeUsed + CLEARLY_SLOWER) && now - lastReturnAt > timeout / 2;
+        return hasBeenQuick && (timeUsed > SLOW || roseAndStopped);
     }
 
     private void adjust(double used, long timeout, long now) {
         if (limit < Throttle.NONE) {
-            double next = limit + 1 - 2 * used;
-            boolean ends = next < 0.75 * limitAtCut;
+            double next = limit + 1 - used / TARGET;
+            boolean ends = next < Math.min(LOWEST_PART * limitAtCut, limitAtCut - 1);
             cutHasFailed = ends && (now - judgedFrom) / TRIAL_IN_TIMEOUTS < timeout;
             limit = ends ? Throttle.NONE : next;
         }

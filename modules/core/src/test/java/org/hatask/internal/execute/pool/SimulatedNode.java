@@ -26,6 +26,7 @@ final class SimulatedNode {
         final int arrived;
         int started = -1;
         int succeeded = -1;
+        private boolean isLate;
         private double waited;
         private double computed;
         private int computingRounds;
@@ -54,6 +55,7 @@ final class SimulatedNode {
 
     int threads = 200;
     boolean isThrottled = true;
+    boolean ignoresInterrupts;
 
     private final int processors;
     private final int timeout;
@@ -153,17 +155,20 @@ final class SimulatedNode {
     }
 
     private boolean tryEnd(Call call) {
-        if (call.waited >= call.work.waits() && call.computed >= call.work.computes()) {
-            call.succeeded = now;
-            throttle.onReturn(nanos(call.started), nanos(timeout), nanos(now));
-        } else if (now - call.arrived >= timeout) {
+        boolean isDone = call.waited >= call.work.waits() && call.computed >= call.work.computes();
+        if (isDone) {
+            call.succeeded = call.isLate ? -1 : now;
+            throttle.onReturn(nanos(call.started), nanos(timeout), call.isLate, nanos(now));
+        } else if (!call.isLate && now - call.arrived >= timeout) {
+            call.isLate = true;
             timeouts++;
-            if (isAsync) {
-                abandoned.add(call);
-            }
             throttle.onTimeout(nanos(call.started), call.returnsAtStart, nanos(timeout), nanos(now));
-        } else {
+        }
+        if (!isDone && (!call.isLate || ignoresInterrupts)) {
             return false;
+        }
+        if (!isDone && isAsync) {
+            abandoned.add(call);
         }
         waitLimit.recordRun("task", nanos(now - call.started), nanos(now));
         throttle.onEnd(false);
@@ -172,7 +177,7 @@ final class SimulatedNode {
 
     private void watch() {
         queue.removeIf(this::hasWaitedTooLong);
-        queue.forEach(_ -> throttle.observeWaiting());
+        queue.forEach(_ -> throttle.observeQueued());
         for (Call call : running) {
             call.computingRounds = call.computes() && !throttle.isQuiet() ? call.computingRounds + 1 : 0;
             throttle.observeRunning(call.computingRounds, nanos(now - call.started), nanos(timeout));

@@ -63,9 +63,10 @@ class ThrottleTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1.3, 20, 0.85", "2, 6, 0.75", "2, 60, 0.95", "5, 60, 0.95"})
-    void callsThatShareAPoolKeepItUseful(double overload, int seconds, double share) {
+    @CsvSource({"1.3, 20, 0.85, false", "2, 6, 0.75, false", "2, 60, 0.95, true", "5, 60, 0.95, true"})
+    void callsThatShareAPoolKeepItUseful(double overload, int seconds, double share, boolean ignoresInterrupts) {
         SimulatedNode node = new SimulatedNode(2, 1000);
+        node.ignoresInterrupts = ignoresInterrupts;
         node.connections = 10;
         Work work = new Work(100, 0);
         node.load(2000, 65, _ -> work);
@@ -135,6 +136,17 @@ class ThrottleTest {
         node.load(10_000, 100, random -> random.nextDouble() < 0.6 ? HANGS : new Work(20, 0));
 
         assertThat(node.timeouts).isGreaterThan(400);
+        assertThat(node.hasHadLimit).isFalse();
+    }
+
+    @Test
+    void hangingCallsThatReturnLateCauseNoLimit() {
+        SimulatedNode node = new SimulatedNode(2, 1000);
+        node.ignoresInterrupts = true;
+
+        node.load(30_000, 80, random -> new Work(random.nextDouble() < 0.6 ? 3000 : 20, 0));
+
+        assertThat(node.timeouts).isGreaterThan(1000);
         assertThat(node.hasHadLimit).isFalse();
     }
 
