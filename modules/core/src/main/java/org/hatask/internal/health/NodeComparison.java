@@ -52,7 +52,9 @@ final class NodeComparison {
                             : (double) counts.totalNanos() / counts.successes();
                     times.computeIfAbsent(counts.task(), task -> new ArrayList<>())
                             .add(time);
-                    (report.full().contains(counts.task()) ? tasksWithoutRoom : tasksWithRoom).add(counts.task());
+                    boolean lacksRoom = report.full().contains(counts.task())
+                            || report.overloaded().contains(counts.task());
+                    (lacksRoom ? tasksWithoutRoom : tasksWithRoom).add(counts.task());
                 }
             }
         }
@@ -107,7 +109,7 @@ final class NodeComparison {
                 .orElse(0);
     }
 
-    /** Returns whether all slots of the task are taken on all nodes that run it. */
+    /** Returns whether the task has no free slot, or has waiting calls, on all nodes that run it. */
     boolean lacksRoom(String task) {
         return tasksWithoutRoom.contains(task);
     }
