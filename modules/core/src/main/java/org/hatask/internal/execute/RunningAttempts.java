@@ -10,6 +10,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BinaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -22,6 +23,7 @@ import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.StopState.StopCause;
+import org.hatask.internal.execute.pool.ThreadActivity;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.LogThrottle;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,9 @@ public final class RunningAttempts {
     private static final Logger log = LoggerFactory.getLogger(RunningAttempts.class);
     private static final int DURATIONS_KEPT = 64;
 
+    /** Limits how much later endless loops are found, however many of them share a processor. */
+    private static final int MOST_SHARERS = 8;
+
     private static final Comparator<RunningAttempt> OLDEST_FIRST =
             (a, b) -> Long.signum(a.acceptedNanos() - b.acceptedNanos());
 
@@ -50,6 +55,9 @@ public final class RunningAttempts {
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final Map<String, Long> failures = new ConcurrentHashMap<>();
     private final LongSupplier nanoTime;
+
+    /** How many overdue attempts have shared a processor. Falls only when none computes, because the last of them has waited too. */
+    private final AtomicInteger sharersOfProcessor = new AtomicInteger(1);
 
     public RunningAttempts(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -287,9 +295,13 @@ public final class RunningAttempts {
 
     // --- queries
 
-    /** Returns the attempts whose method still runs at least this long after its timeout. */
+    /**
+     * Returns the attempts whose method still runs at least this long after its timeout. While more of them compute than there are
+     * processors, their time passes more slowly, because they may only need their turn.
+     */
     public List<Overrun> overruns(Duration atLeast) {
         List<Overrun> found = new ArrayList<>();
+        List<Overrun> computing = new ArrayList<>();
         long now = nanoTime.getAsLong();
         for (RunningAttempt runningAttempt : runningAttempts) {
             Attempt attempt = runningAttempt.details();
@@ -299,9 +311,19 @@ public final class RunningAttempts {
                     now - attempt.deadlineNanos(),
                     runningFor.minus(attempt.timeout()).toNanos()));
             if (excess.compareTo(atLeast) >= 0) {
-                found.add(new Overrun(attempt, runningFor, excess));
+                Thread thread = runningAttempt.stopState().thread();
+                boolean computes = thread != null && ThreadActivity.computes(thread);
+                (computes ? computing : found).add(new Overrun(attempt, runningFor, excess));
             }
         }
+        int perProcessor = computing.size() / Runtime.getRuntime().availableProcessors();
+        int sharers = sharersOfProcessor.updateAndGet(
+                before -> computing.isEmpty() ? 1 : Math.clamp(perProcessor, before, MOST_SHARERS));
+        computing.stream()
+                .map(each -> new Overrun(
+                        each.attempt(), each.runningFor(), each.excess().dividedBy(sharers)))
+                .filter(each -> each.excess().compareTo(atLeast) >= 0)
+                .forEach(found::add);
         return found;
     }
 
