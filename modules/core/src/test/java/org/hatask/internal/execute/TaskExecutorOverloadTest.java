@@ -66,6 +66,19 @@ class TaskExecutorOverloadTest extends TaskExecutorFixture {
     }
 
     @Test
+    void lateCallsThatShareAProcessorGetMoreTimeBeforeTheyCountAsStuck() {
+        for (int i = 0; i < 2 * PROCESSORS; i++) {
+            outcomes.add(local(attempt("context"), this::compute));
+        }
+        await().atMost(LONG).until(() -> computing.get() == 2 * PROCESSORS);
+
+        pass(attempt("context").timeout().plusHours(3));
+
+        assertThat(executor.attempts().overruns(Duration.ofHours(2))).isEmpty();
+        assertThat(executor.attempts().overruns(Duration.ofHours(1))).hasSize(2 * PROCESSORS);
+    }
+
+    @Test
     void computingCallsLeaveTheCarriersToVirtualThreads() throws InterruptedException {
         for (int i = 0; i < PROCESSORS; i++) {
             outcomes.add(withVirtualThreads("context", this::compute));
