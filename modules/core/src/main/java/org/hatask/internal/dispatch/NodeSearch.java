@@ -117,7 +117,8 @@ final class NodeSearch {
                 return action;
             }
             if (lastObstacle == null && !inTime) {
-                return call.rejected(call.label() + " was not executed: the timeout expired before any node was tried.");
+                return call.rejected(
+                        call.label() + " was not executed: the timeout expired before any node was tried.");
             }
             lastObstacle = Objects.requireNonNullElse(lastObstacle, "the load balancer selected no node");
         }

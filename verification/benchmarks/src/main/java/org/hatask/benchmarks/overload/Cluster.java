@@ -51,7 +51,8 @@ final class Cluster implements AutoCloseable {
 
     private void startNodes(Settings settings) throws IOException {
         String name = UUID.randomUUID().toString();
-        // On one core, the C2 compiler takes much of the capacity for minutes. But without it, TLS is too slow for large arguments.
+        // On one core, the C2 compiler takes much of the capacity for minutes. But without it, TLS is too slow for
+        // large arguments.
         List<String> javaOptions =
                 new ArrayList<>(List.of("-Xmx256m", "-XX:TieredStopAtLevel=" + (peer == Peer.CALLER ? 4 : 1)));
         javaOptions.addAll(settings.javaOptions());

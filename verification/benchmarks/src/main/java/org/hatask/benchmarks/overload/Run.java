@@ -7,8 +7,10 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.hatask.HaTaskTimeoutException;
 import org.hatask.TaskException;
@@ -39,6 +41,7 @@ final class Run {
     private final long peakEnd;
     private final List<Call> calls = new ArrayList<>();
     private final CompletableFuture<Long> start = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     private final Semaphore requestThreads = new Semaphore(REQUEST_THREADS, true);
     private final Set<Class<?>> reportedFailures = ConcurrentHashMap.newKeySet();
 
@@ -57,9 +60,10 @@ final class Run {
         start.complete(startNanos);
         long end = peakEnd + load.timeAfterPeak() + (Math.min(load.timeoutMillis, 3000) + 200) * Load.MILLISECOND;
         for (Call call : calls) {
-            call.thread.join(Math.max(1, (end - now()) / Load.MILLISECOND));
+            boolean _ = call.made.await(end - now(), TimeUnit.NANOSECONDS);
         }
         Tasks.abandoned = true;
+        finished.complete(true);
         for (Call call : calls) {
             call.thread.interrupt();
         }
@@ -78,7 +82,8 @@ final class Run {
 
     private Score score(long costNanos) {
         boolean healthy = load.kind == Load.Kind.HEALTHY;
-        // An overloaded node is judged by what it finishes during the peak, and a healthy one by the calls that arrive then.
+        // An overloaded node is judged by what it finishes during the peak, and a healthy one by the calls that arrive
+        // then.
         List<Call> successes = calls.stream()
                 .filter(call -> call.outcome == Outcome.SUCCESS && inPeak(healthy ? call.arrival.time() : call.ended))
                 .toList();
@@ -151,6 +156,7 @@ final class Run {
 
         private final Arrival arrival;
         private final Thread thread = Thread.ofPlatform().daemon().unstarted(this::make);
+        private final CountDownLatch made = new CountDownLatch(1);
         private Outcome outcome = Outcome.UNFINISHED;
         private long started;
         private long ended;
@@ -176,6 +182,9 @@ final class Run {
             }
             ended = now();
             outcome = Tasks.abandoned ? Outcome.UNFINISHED : result;
+            made.countDown();
+            // The end of a thread takes CPU time that a server, which reuses its threads, would not spend.
+            finished.join();
         }
 
         private void callTask() throws InterruptedException, ExecutionException {

@@ -28,7 +28,8 @@ class KillUnderLoadTest {
             Score score = cluster.play(
                     Load.KILL_POOL, /* plain= */ false, /* peakSeconds= */ 20, /* seed= */ 1, /* costNanos= */ 0);
 
-            // A node that starts every call finishes some only in the first seconds, until its backlog exceeds the timeout.
+            // A node that starts every call finishes some only in the first seconds, until its backlog exceeds the
+            // timeout.
             assertThat(score.share()).as("%s", score).isGreaterThan(0.5);
         }
     }

@@ -51,7 +51,9 @@ class VirtualThreadsTest {
         USER.set("ann");
         try {
             for (Supplier<String> call : List.<Supplier<String>>of(
-                    desk::direct, () -> desk.later().join(), () -> desk.durable().join())) {
+                    desk::direct,
+                    () -> desk.later().join(),
+                    () -> desk.durable().join())) {
                 assertThat(call.get()).isEqualTo("virtual false, user null");
                 // A call on a platform thread ends the row, so the calls of both nodes use virtual threads in the end.
                 for (int inARow = 0; inARow < 4; ) {

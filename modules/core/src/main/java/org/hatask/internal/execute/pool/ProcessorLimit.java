@@ -53,7 +53,8 @@ final class ProcessorLimit {
     /** Ends the round, and returns how many calls may run in the next one. */
     int endRound(int running, int queued, boolean hasTimeToSpare) {
         roundsWithLongQueue = queued > toleratedCalls ? Math.min(roundsWithLongQueue + 1, BACKLOG_ROUNDS) : 0;
-        // Short calls may pass the long ones. Behind a backlog they wait anyway, and more calls would only need more memory.
+        // Short calls may pass the long ones. Behind a backlog they wait anyway, and more calls would only need more
+        // memory.
         int lowestLimit = hasTimeToSpare && roundsWithLongQueue < BACKLOG_ROUNDS
                 ? Math.clamp(computingLong + enoughCalls, toleratedCalls, 2 * toleratedCalls)
                 : enoughCalls;

@@ -118,7 +118,8 @@ final class TimeoutLimit {
 
     private boolean hasSlowedDown(long timeout, long now) {
         // After a sudden burst, the average has no time to rise before the last call returns.
-        boolean roseAndStopped = lastUsed > Math.max(TARGET, timeUsed + CLEARLY_SLOWER) && now - lastReturnAt > timeout / 2;
+        boolean roseAndStopped =
+                lastUsed > Math.max(TARGET, timeUsed + CLEARLY_SLOWER) && now - lastReturnAt > timeout / 2;
         return hasBeenQuick && (timeUsed > SLOW || roseAndStopped);
     }
 
