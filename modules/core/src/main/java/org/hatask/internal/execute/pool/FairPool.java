@@ -168,6 +168,7 @@ public final class FairPool {
         }
     }
 
+    @SuppressWarnings("ThreadPriorityCheck") // A virtual thread has no other way to give up its carrier.
     private void wake() {
         try {
             threads.execute(() -> {

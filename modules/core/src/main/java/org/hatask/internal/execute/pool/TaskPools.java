@@ -142,18 +142,20 @@ public final class TaskPools {
      */
     public void runOnSuitableThread(String task, BooleanSupplier attempt) {
         if (Thread.currentThread().isVirtual()) {
-            threadChoices
-                    .computeIfAbsent(task, _ -> new ThreadChoice(platformThreads))
-                    .run(attempt);
+            threadChoice(task).run(attempt);
         } else {
-            attempt.getAsBoolean();
+            boolean _ = attempt.getAsBoolean();
         }
+    }
+
+    private ThreadChoice threadChoice(String task) {
+        return threadChoices.computeIfAbsent(task, _ -> new ThreadChoice(platformThreads));
     }
 
     /** Receives the number of rounds of the watchdog for which an attempt on a virtual thread has computed without a pause. */
     public void observeVirtualThread(String task, int computingRounds) {
-        if (computingRounds >= ProcessorLimit.LONG_ROUNDS && threadChoices.get(task) instanceof ThreadChoice choice) {
-            choice.onComputing();
+        if (computingRounds >= ProcessorLimit.LONG_ROUNDS) {
+            threadChoice(task).onComputing();
         }
     }
 

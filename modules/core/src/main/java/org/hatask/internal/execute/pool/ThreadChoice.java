@@ -37,7 +37,7 @@ final class ThreadChoice {
         boolean isLight = lightInARow.get() >= LIGHT_IN_A_ROW
                 && ThreadLocalRandom.current().nextInt(SAMPLE_INTERVAL) != 0;
         if (isLight || onPlatformThreads.get() >= MAX_PLATFORM_THREADS || !tryOnPlatformThread(attempt)) {
-            attempt.getAsBoolean();
+            boolean _ = attempt.getAsBoolean();
         }
     }
 
