@@ -2,14 +2,17 @@ package org.hatask.benchmarks.overload;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Semaphore;
+import javax.sql.DataSource;
 import org.hatask.HaTask;
 import org.hatask.Retry;
 import org.hatask.support.Polling;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import reactor.core.publisher.Mono;
 
 /**
@@ -20,7 +23,7 @@ class Tasks {
 
     static final int CONNECTIONS = 10;
 
-    private static final Semaphore POOL = new Semaphore(CONNECTIONS, true);
+    private static final DataSource POOL = EmptyConnections.pool(CONNECTIONS);
     private static final byte[] NO_BYTES = new byte[0];
     private static final byte[] LARGE_ARGUMENT = new byte[512 * 1024];
     private static final int MEMORY_OF_CALL = 5 << 20;
@@ -144,7 +147,7 @@ class Tasks {
     }
 
     private static long query(int millis) throws InterruptedException {
-        POOL.acquire();
+        Connection connection = connect();
         try {
             long end = System.nanoTime() + millis * Load.MILLISECOND;
             boolean interrupted = false;
@@ -157,7 +160,18 @@ class Tasks {
             }
             return millis;
         } finally {
-            POOL.release();
+            DataSourceUtils.releaseConnection(connection, null);
+        }
+    }
+
+    private static Connection connect() throws InterruptedException {
+        try {
+            return POOL.getConnection();
+        } catch (SQLException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("The wait for a connection was interrupted");
+            }
+            throw new IllegalStateException(e);
         }
     }
 
