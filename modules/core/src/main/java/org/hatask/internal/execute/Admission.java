@@ -84,8 +84,9 @@ record Admission(
         return busyUntilDeadline(
                 runningAttempt,
                 "node " + self.get().id() + " is overloaded: after " + Durations.format(runningAttempt.age())
-                        + " in its queue, the call had too little time left to finish. Make fewer calls, or raise the"
-                        + " task's timeout or its slots");
+                        + " in its queue, the call had too little time left to finish. Make fewer calls, add nodes, or"
+                        + " raise the task's timeout"
+                        + (runningAttempt.details().task().flow().slots() > 0 ? " or its slots" : ""));
     }
 
     /** Returns a refusal whose delay keeps the caller from sending the attempt here again for the rest of its time. */

@@ -208,7 +208,8 @@ public final class FairPool {
     }
 
     private void runJobs(@Nullable PoolJob first) {
-        for (PoolJob job = first; job != null; job = reuseThreads ? next(job) : null) {
+        PoolJob job = first;
+        while (job != null) {
             try {
                 currentJob.set(job);
                 job.body.run();
@@ -224,10 +225,13 @@ public final class FairPool {
                 // Clears the interrupt flag, which must not affect the next task.
                 Thread.interrupted();
             }
-        }
-        if (!reuseThreads && first != null) {
-            release(first);
-            resume();
+            // This thread would reach a scarce resource before the waiter that it has just woken, which would then starve.
+            if (!reuseThreads || (job.body instanceof ThrottledJob throttled && throttled.waitsForScarceResource())) {
+                release(job);
+                resume();
+                return;
+            }
+            job = next(job);
         }
     }
 

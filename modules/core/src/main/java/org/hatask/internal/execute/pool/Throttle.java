@@ -48,6 +48,10 @@ public final class Throttle {
         return limit() < NONE;
     }
 
+    boolean hasTimeoutLimit() {
+        return timeouts.limit() < NONE;
+    }
+
     private int running() {
         return local.get() + remote.get();
     }

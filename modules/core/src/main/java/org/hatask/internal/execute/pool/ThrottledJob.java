@@ -36,6 +36,10 @@ public final class ThrottledJob implements Runnable {
         return throttle.room(isRemote);
     }
 
+    boolean waitsForScarceResource() {
+        return throttle.hasTimeoutLimit();
+    }
+
     /** Counts the call as running. Must precede {@link #run}. */
     public void acquire() {
         returnsAtStart = throttle.onStart(isRemote);
