@@ -225,7 +225,8 @@ public final class FairPool {
                 // Clears the interrupt flag, which must not affect the next task.
                 Thread.interrupted();
             }
-            // This thread would reach a scarce resource before the waiter that it has just woken, which would then starve.
+            // This thread would reach a scarce resource before the waiter that it has just woken, which would then
+            // starve.
             if (!reuseThreads || (job.body instanceof ThrottledJob throttled && throttled.waitsForScarceResource())) {
                 release(job);
                 resume();
