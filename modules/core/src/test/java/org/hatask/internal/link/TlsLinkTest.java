@@ -212,7 +212,8 @@ class TlsLinkTest {
 
         assertThat(TestTasks.get(call)).isInstanceOf(Outcome.NotSent.class);
         assertThat(node.transport.failedDial(target).cause()).isEqualTo(DialCause.CLOSED);
-        assertThat(output).doesNotContain("WARN", "ERROR");
+        // The JVM prints WARNING when the first test of a run loads Mockito.
+        assertThat(output).doesNotContainPattern("\\b(WARN|ERROR)\\b");
     }
 
     @Test
