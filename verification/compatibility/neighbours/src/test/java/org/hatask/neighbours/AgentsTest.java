@@ -88,6 +88,8 @@ class AgentsTest {
             assertThat(failures()).anyMatch(line -> requestOf(line) == 0).anyMatch(line -> requestOf(line) == REQUESTS);
         });
         causeEventsInARequest();
+        // The agent stops tracing in its own shutdown hook, while the node can still start a scheduled run.
+        List<Work> beforeShutdown = List.copyOf(work());
         // A node exports its last spans when it stops.
         nodes.forEach(JavaProcess::terminate);
         nodes.forEach(node -> node.awaitExit(PATIENCE));
@@ -103,7 +105,7 @@ class AgentsTest {
                     .isFalse());
         });
         if (setup.hasApi()) {
-            checkSpans();
+            checkSpans(beforeShutdown);
         }
     }
 
@@ -139,7 +141,7 @@ class AgentsTest {
                         .allMatch(field -> own.path(field).equals(line.path(field))));
     }
 
-    private void checkSpans() throws IOException {
+    private void checkSpans(List<Work> beforeShutdown) throws IOException {
         List<Span> spans = spans();
         assertThat(spans).extracting(Span::service).containsOnly("shop");
         assertThat(spans)
@@ -147,9 +149,10 @@ class AgentsTest {
                 .filteredOn(span -> span.isRoot() && !span.thread().equals("main"))
                 .extracting(Span::name)
                 .containsOnly("desk.tick run");
-        assertThat(work())
+        assertThat(beforeShutdown)
                 .filteredOn(work -> work.kind().equals("schedule"))
                 .extracting(Work::trace)
+                .isNotEmpty()
                 .doesNotHaveDuplicates()
                 .doesNotContain("null")
                 .noneMatch(trace -> trace.startsWith("abcdef"));
