@@ -325,13 +325,7 @@ public final class TaskExecutor implements AutoCloseable {
         if (runningAttempt.isDurable() || attempt.task().flow().slots() > 0) {
             return body;
         }
-        long accepted = runningAttempt.acceptedNanos();
-        ThrottledJob job = new ThrottledJob(
-                threads.throttle(attempt.task(), attempt.depth(), accepted),
-                source == PoolKind.REMOTE,
-                accepted,
-                attempt.deadlineNanos(),
-                body);
+        ThrottledJob job = threads.throttledJob(attempt, source, runningAttempt.acceptedNanos(), body);
         runningAttempt.releaseSlotWith(() -> {
             if (job.release()) {
                 threads.resume();

@@ -34,7 +34,11 @@ final class ProcessorLimit {
     ProcessorLimit(int processors) {
         this.processors = processors;
         this.enoughCalls = 2 * processors;
-        this.toleratedCalls = Math.max(8, enoughCalls);
+        this.toleratedCalls = toleratedCalls(processors);
+    }
+
+    static int toleratedCalls(int processors) {
+        return Math.max(8, 2 * processors);
     }
 
     /** Returns the number of running calls below which no limit can apply. */
@@ -53,10 +57,11 @@ final class ProcessorLimit {
     /** Ends the round, and returns how many calls may run in the next one. */
     int endRound(int running, int queued, boolean hasTimeToSpare) {
         roundsWithLongQueue = queued > toleratedCalls ? Math.min(roundsWithLongQueue + 1, BACKLOG_ROUNDS) : 0;
-        // Short calls may pass the long ones. Behind a backlog they wait anyway, and more calls would only need more
+        // Short calls may pass the long ones. In a long queue they wait anyway, and more calls would only need more
         // memory.
+        int passing = roundsWithLongQueue == 0 ? computingLong + enoughCalls : 0;
         int lowestLimit = hasTimeToSpare && roundsWithLongQueue < BACKLOG_ROUNDS
-                ? Math.clamp(computingLong + enoughCalls, toleratedCalls, 2 * toleratedCalls)
+                ? Math.clamp(passing, toleratedCalls, 2 * toleratedCalls)
                 : enoughCalls;
         // Calls that mostly wait need many slots to keep the processors busy.
         int notComputing = running - computing;

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.BooleanSupplier;
+import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
@@ -121,8 +122,23 @@ public final class TaskPools {
         }
     }
 
+    /**
+     * Creates the job of a call of a task without slots.
+     *
+     * @param accepted the time at which this node received the call
+     */
+    public ThrottledJob throttledJob(Attempt attempt, PoolKind source, long accepted, Runnable body) {
+        return new ThrottledJob(
+                throttle(attempt.task(), attempt.depth(), accepted),
+                settings.virtualThreads() ? threadChoice(attempt.task().name()) : null,
+                source == PoolKind.REMOTE,
+                accepted,
+                attempt.deadlineNanos(),
+                body);
+    }
+
     /** Returns the throttle that local and remote calls share. Each depth has its own, so that no call waits for its parent. */
-    public Throttle throttle(TaskDefinition task, int depth, long now) {
+    private Throttle throttle(TaskDefinition task, int depth, long now) {
         ThrottleKey key = new ThrottleKey(task.name(), depth);
         Throttle known = throttles.get(key);
         return known != null
@@ -149,7 +165,7 @@ public final class TaskPools {
     }
 
     private ThreadChoice threadChoice(String task) {
-        return threadChoices.computeIfAbsent(task, _ -> new ThreadChoice(platformThreads));
+        return threadChoices.computeIfAbsent(task, _ -> new ThreadChoice(platformThreads, this::resume));
     }
 
     /** Receives the number of rounds of the watchdog for which an attempt on a virtual thread has computed without a pause. */

@@ -1,9 +1,12 @@
 package org.hatask.internal.execute.pool;
 
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
@@ -24,40 +27,97 @@ final class ThreadChoice {
 
     private static final long LIGHT_PROCESSOR_TIME = Duration.ofMillis(5).toNanos();
 
-    private final ThreadFactory platformThreads;
-    private final AtomicInteger lightInARow = new AtomicInteger();
-    private final AtomicInteger onPlatformThreads = new AtomicInteger();
+    private static final long LONGEST_CHECK_MILLIS = 32;
 
-    ThreadChoice(ThreadFactory platformThreads) {
+    private final ThreadFactory platformThreads;
+    private final int toleratedCalls =
+            ProcessorLimit.toleratedCalls(Runtime.getRuntime().availableProcessors());
+    private final Runnable resume;
+    private final AtomicInteger lightInARow = new AtomicInteger();
+
+    /** The platform threads of the running attempts, the oldest first. Guarded by its own monitor. */
+    private final SequencedSet<Thread> running = new LinkedHashSet<>();
+
+    /** @param resume starts the jobs that have waited for {@link #isCrowded} to end */
+    ThreadChoice(ThreadFactory platformThreads, Runnable resume) {
         this.platformThreads = platformThreads;
+        this.resume = resume;
+    }
+
+    /**
+     * Returns whether the youngest platform threads all compute. The carriers would have kept a burst of computing calls from starting
+     * at once and filling the heap. This check does so until the {@link Throttle} has seen the burst.
+     */
+    boolean isCrowded() {
+        synchronized (running) {
+            return running.size() >= toleratedCalls
+                    && running.reversed().stream()
+                            .limit(toleratedCalls)
+                            .allMatch(
+                                    thread -> thread.getState() == Thread.State.NEW || ThreadActivity.computes(thread));
+        }
     }
 
     /** Runs the attempt on the current virtual thread, or on a new platform thread for which the current one waits. */
     void run(BooleanSupplier attempt) {
         boolean isLight = lightInARow.get() >= LIGHT_IN_A_ROW
                 && ThreadLocalRandom.current().nextInt(SAMPLE_INTERVAL) != 0;
-        if (isLight || onPlatformThreads.get() >= MAX_PLATFORM_THREADS || !tryOnPlatformThread(attempt)) {
+        if (isLight || !tryOnPlatformThread(attempt)) {
             boolean _ = attempt.getAsBoolean();
         }
     }
 
     private boolean tryOnPlatformThread(BooleanSupplier attempt) {
-        Semaphore ended = new Semaphore(0);
-        onPlatformThreads.incrementAndGet();
-        try {
-            try {
-                platformThreads.newThread(() -> runAndMeasure(attempt, ended)).start();
-            } catch (OutOfMemoryError noThread) {
+        CountDownLatch ended = new CountDownLatch(1);
+        Thread thread;
+        boolean mayCrowd;
+        synchronized (running) {
+            if (running.size() >= MAX_PLATFORM_THREADS) {
                 return false;
             }
-            ended.acquireUninterruptibly();
+            thread = platformThreads.newThread(() -> runAndMeasure(attempt, ended));
+            running.add(thread);
+            mayCrowd = running.size() >= toleratedCalls;
+        }
+        try {
+            if (!tryStart(thread)) {
+                return false;
+            }
+            await(ended, mayCrowd);
             return true;
         } finally {
-            onPlatformThreads.decrementAndGet();
+            synchronized (running) {
+                running.remove(thread);
+            }
         }
     }
 
-    private void runAndMeasure(BooleanSupplier attempt, Semaphore ended) {
+    private static boolean tryStart(Thread thread) {
+        try {
+            thread.start();
+            return true;
+        } catch (OutOfMemoryError noThread) {
+            return false;
+        }
+    }
+
+    /** Nothing signals that the attempt has begun to wait, so the jobs behind it are tried again at growing intervals. */
+    private void await(CountDownLatch ended, boolean mayCrowd) {
+        long millis = mayCrowd ? 1 : Long.MAX_VALUE;
+        while (ended.getCount() > 0) {
+            try {
+                if (!ended.await(millis, TimeUnit.MILLISECONDS)) {
+                    resume.run();
+                    millis = millis < LONGEST_CHECK_MILLIS ? 2 * millis : Long.MAX_VALUE;
+                }
+            } catch (InterruptedException e) {
+                // A shutdown interrupts the attempt's own thread too, and the slot must stay taken until that thread
+                // ends.
+            }
+        }
+    }
+
+    private void runAndMeasure(BooleanSupplier attempt, CountDownLatch ended) {
         try {
             boolean hasStarted = attempt.getAsBoolean();
             if (ThreadActivity.processorTime() >= LIGHT_PROCESSOR_TIME) {
@@ -66,7 +126,7 @@ final class ThreadChoice {
                 lightInARow.updateAndGet(count -> Math.min(count + 1, LIGHT_IN_A_ROW));
             }
         } finally {
-            ended.release();
+            ended.countDown();
         }
     }
 

@@ -48,6 +48,10 @@ public final class Throttle {
         return limit() < NONE;
     }
 
+    boolean hasProcessorLimit() {
+        return processorLimit < NONE;
+    }
+
     boolean hasTimeoutLimit() {
         return timeouts.limit() < NONE;
     }

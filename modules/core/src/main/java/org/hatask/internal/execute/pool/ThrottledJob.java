@@ -1,11 +1,13 @@
 package org.hatask.internal.execute.pool;
 
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /** The job of a call that a {@link FairPool} starts only while the task's {@link Throttle} has room. Thread-safe. */
 public final class ThrottledJob implements Runnable {
 
     private final Throttle throttle;
+    private final @Nullable ThreadChoice threadChoice;
     private final boolean isRemote;
     private final long deadline;
     private final long timeout;
@@ -14,8 +16,18 @@ public final class ThrottledJob implements Runnable {
     private final AtomicBoolean hasTimedOut = new AtomicBoolean();
     private volatile long returnsAtStart;
 
-    /** @param accepted the time at which this node received the call */
-    public ThrottledJob(Throttle throttle, boolean isRemote, long accepted, long deadline, Runnable body) {
+    /**
+     * @param threadChoice null unless the application uses virtual threads
+     * @param accepted the time at which this node received the call
+     */
+    ThrottledJob(
+            Throttle throttle,
+            @Nullable ThreadChoice threadChoice,
+            boolean isRemote,
+            long accepted,
+            long deadline,
+            Runnable body) {
+        this.threadChoice = threadChoice;
         this.throttle = throttle;
         this.isRemote = isRemote;
         this.deadline = deadline;
@@ -33,7 +45,8 @@ public final class ThrottledJob implements Runnable {
     }
 
     int room() {
-        return throttle.room(isRemote);
+        boolean isNewBurst = threadChoice != null && !throttle.hasProcessorLimit() && threadChoice.isCrowded();
+        return isNewBurst ? 0 : throttle.room(isRemote);
     }
 
     boolean waitsForScarceResource() {
