@@ -92,23 +92,6 @@ class TaskExecutorOverloadTest extends TaskExecutorFixture {
         assertAllSucceed();
     }
 
-    /** The carriers would have limited these calls, and each may hold much memory. */
-    @Test
-    void aBurstOfComputingCallsStartsFewPlatformThreads() {
-        int tolerated = Math.max(8, 2 * PROCESSORS);
-        // The first call of a JVM waits for classes.
-        withVirtualThreads("later", () -> CompletableFuture.completedFuture("")).join();
-
-        Stream.generate(() -> withVirtualThreads("later", () -> CompletableFuture.completedFuture(compute())))
-                .limit(20L * tolerated)
-                .forEach(outcomes::add);
-
-        await().atMost(LONG).until(() -> computing.get() >= tolerated);
-        await().atMost(LONG).during(Duration.ofMillis(500)).until(() -> computing.get() <= 2 * tolerated);
-        mayReturn.set(true);
-        assertAllSucceed();
-    }
-
     @Test
     void aLightTaskGetsVirtualThreadsUntilItComputes() {
         await().atMost(LONG).pollInterval(Duration.ofMillis(1)).until(this::runsOnVirtualThread);

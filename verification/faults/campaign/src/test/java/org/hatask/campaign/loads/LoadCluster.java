@@ -115,6 +115,9 @@ final class LoadCluster implements AutoCloseable {
                         "-XX:ActiveProcessorCount="
                                 + Math.min(Runtime.getRuntime().availableProcessors(), Plan.FUTURE_THREADS),
                         "-Xmx" + plan.heapMegabytes() + "m",
+                        // On some virtual machines, the page faults of a growing heap pause a node for seconds.
+                        "-Xms" + Math.min(plan.heapMegabytes(), 1024) + "m",
+                        "-XX:+AlwaysPreTouch",
                         "-XX:MaxDirectMemorySize=" + plan.directMegabytes() + "m")
                 .logFile(directory.resolve(id + ".log"))
                 .arguments(
