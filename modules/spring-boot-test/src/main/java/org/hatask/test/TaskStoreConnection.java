@@ -36,7 +36,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
             "identity",
             "beforeCommit",
             "reachesStore",
-            "insertMarker",
+            "insertMarkers",
             "onCompletion");
 
     /** The parts of the store, which have the same faults. */

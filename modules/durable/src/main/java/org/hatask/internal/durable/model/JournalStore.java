@@ -90,8 +90,9 @@ public interface JournalStore {
     TaskTransaction currentTransaction();
 
     /**
-     * A transaction of the application in a running task. {@link #keepClaim} and {@link #storeSuccess} lock the row of the task, and
-     * return false if the claim has ended or a cancellation is requested. Used only by the thread of the transaction.
+     * A transaction of the application in a run of one task or of several. A list has the tasks of that run: 1 to 512 different ones, in
+     * any order. {@link #keepClaims} and {@link #storeSuccesses} lock the rows of the tasks, and return false if any claim has ended or
+     * any cancellation is requested. The caller must then roll back. Used only by the thread of the transaction.
      */
     interface TaskTransaction {
 
@@ -111,25 +112,25 @@ public interface JournalStore {
         void limitStatements(Duration timeout);
 
         /**
-         * Begins the transaction with a marker, if the database could end the transaction unseen. Returns false if it has written none.
-         * If a marker outlives its attempt, the store {@linkplain Transitions#failAfterUnseenCommit fails the task}.
+         * Begins the transaction with a marker for each task, if the database could end the transaction unseen. Returns false if it has
+         * written none. If a marker outlives its attempt, the store {@linkplain Transitions#failAfterUnseenCommit fails the task}.
          */
-        boolean insertMarker(TaskRecord task);
+        boolean insertMarkers(List<TaskRecord> tasks);
 
-        /** Deletes the marker just before the commit, and throws if a rollback has removed it. */
-        void deleteMarker(TaskRecord task);
+        /** Deletes the markers just before the commit, and throws if a rollback has removed them. */
+        void deleteMarkers(List<TaskRecord> tasks);
 
-        /** Returns false if the transaction has certainly written nothing. Must precede {@link #keepClaim}, whose lock counts as a write. */
+        /** Returns false if the transaction has certainly written nothing. Must precede {@link #keepClaims}, whose locks count as writes. */
         boolean mayHaveWritten();
 
-        boolean keepClaim(TaskRecord task);
+        boolean keepClaims(List<TaskRecord> tasks);
 
-        /** Stores {@link Transitions#failOnNodeLoss} after {@link #keepClaim}. */
+        /** Stores {@link Transitions#failOnNodeLoss} after {@link #keepClaims}. */
         void failOnNodeLoss(TaskRecord task);
 
-        /** Stores a checkpoint after {@link #keepClaim}, and returns its number, which is higher than that of the replaced checkpoint. */
+        /** Stores a checkpoint after {@link #keepClaims}, and returns its number, which is higher than that of the replaced checkpoint. */
         long saveCheckpoint(Entry checkpoint);
 
-        boolean storeSuccess(TaskRecord succeeded);
+        boolean storeSuccesses(List<TaskRecord> succeeded);
     }
 }

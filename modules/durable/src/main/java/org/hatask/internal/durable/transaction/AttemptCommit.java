@@ -58,7 +58,7 @@ final class AttemptCommit {
 
     /** Must precede the method, because a marker shows only what has happened after its insert. */
     void insertMarker() {
-        hasMarker = transaction.insertMarker(claim.record());
+        hasMarker = transaction.insertMarkers(List.of(claim.record()));
         // A rollback to an earlier savepoint removes the marker.
         transaction.onCompletion(_ -> hasMarker = false);
     }
@@ -126,8 +126,9 @@ final class AttemptCommit {
         checkpoint = success != null || changes.isEmpty() ? null : attempt.lockAndMerge(changes);
         // JPA has flushed by now, and the store has neither locked the task nor written the checkpoint.
         hasWrittenNothing = futureIsPending && !transaction.mayHaveWritten();
-        boolean held =
-                success == null ? transaction.keepClaim(claim.record()) : transaction.storeSuccess(success.record());
+        boolean held = success == null
+                ? transaction.keepClaims(List.of(claim.record()))
+                : transaction.storeSuccesses(List.of(success.record()));
         if (!held) {
             throw new TaskStoreException(
                     "The transaction of task " + claim.record()
@@ -135,7 +136,7 @@ final class AttemptCommit {
                     null);
         }
         if (hasMarker) {
-            transaction.deleteMarker(claim.record());
+            transaction.deleteMarkers(List.of(claim.record()));
         }
         if (futureIsPending && !hasWrittenNothing) {
             transaction.failOnNodeLoss(claim.record());

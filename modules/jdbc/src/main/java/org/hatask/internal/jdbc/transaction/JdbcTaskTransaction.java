@@ -85,16 +85,16 @@ public record JdbcTaskTransaction(
     }
 
     @Override
-    public boolean insertMarker(TaskRecord task) {
+    public boolean insertMarkers(List<TaskRecord> tasks) {
         return connections.dialect().endsTransactionsUnseen()
                 && !transaction.mayChooseTargetLater()
                 && reachesStore()
-                && run(session -> Markers.insert(session, task));
+                && tasks.stream().allMatch(task -> run(session -> Markers.insert(session, task)));
     }
 
     @Override
-    public void deleteMarker(TaskRecord task) {
-        run(session -> Markers.delete(session, task));
+    public void deleteMarkers(List<TaskRecord> tasks) {
+        tasks.forEach(task -> run(session -> Markers.delete(session, task)));
     }
 
     @Override
@@ -113,8 +113,10 @@ public record JdbcTaskTransaction(
     }
 
     @Override
-    public boolean keepClaim(TaskRecord task) {
-        return write(session -> session.withCachedPlans().exists(LOCK_CLAIM.in(session), claimOf(task)));
+    public boolean keepClaims(List<TaskRecord> tasks) {
+        return tasks.stream()
+                .allMatch(task ->
+                        write(session -> session.withCachedPlans().exists(LOCK_CLAIM.in(session), claimOf(task))));
     }
 
     @Override
@@ -123,8 +125,8 @@ public record JdbcTaskTransaction(
     }
 
     @Override
-    public boolean storeSuccess(TaskRecord succeeded) {
-        return write(session -> writes.storeSuccess(session, succeeded));
+    public boolean storeSuccesses(List<TaskRecord> succeeded) {
+        return succeeded.stream().allMatch(task -> write(session -> writes.storeSuccess(session, task)));
     }
 
     public static Map<String, ?> claimOf(TaskRecord task) {

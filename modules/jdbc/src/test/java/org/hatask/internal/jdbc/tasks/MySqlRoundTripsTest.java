@@ -72,9 +72,9 @@ class MySqlRoundTripsTest {
             TaskRecord succeeded = claimAndRun();
             transaction.executeWithoutResult(status -> {
                 JournalStore.TaskTransaction own = store.journal().currentTransaction();
-                assertThat(own.insertMarker(succeeded)).isTrue();
-                assertThat(own.storeSuccess(succeeded)).isTrue();
-                own.deleteMarker(succeeded);
+                assertThat(own.insertMarkers(List.of(succeeded))).isTrue();
+                assertThat(own.storeSuccesses(List.of(succeeded))).isTrue();
+                own.deleteMarkers(List.of(succeeded));
             });
         });
 
@@ -105,7 +105,7 @@ class MySqlRoundTripsTest {
     private Boolean insertsMarker(DataSource source, TaskRecord claimed) {
         return new TransactionTemplate(new DataSourceTransactionManager(source)).execute(status -> {
             status.setRollbackOnly();
-            return store.journal().currentTransaction().insertMarker(claimed);
+            return store.journal().currentTransaction().insertMarkers(List.of(claimed));
         });
     }
 

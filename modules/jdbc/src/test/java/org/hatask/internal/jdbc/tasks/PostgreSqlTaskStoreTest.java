@@ -150,9 +150,9 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                 TaskRecord task = tasks.get(0);
                 new TransactionTemplate(new DataSourceTransactionManager(remote)).executeWithoutResult(status -> {
                     JournalStore.TaskTransaction own = journal.currentTransaction();
-                    count.accept("lock", () -> own.keepClaim(task));
+                    count.accept("lock", () -> own.keepClaims(List.of(task)));
                     count.accept("numbered checkpoint", () -> own.saveCheckpoint(checkpoint(task, "2")) == 2);
-                    count.accept("success", () -> own.storeSuccess(Transitions.markSucceeded(task, newest.now(), "1")));
+                    count.accept("success", () -> own.storeSuccesses(List.of(Transitions.markSucceeded(task, newest.now(), "1"))));
                 });
             }
 
@@ -601,9 +601,9 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                 TaskRecord task = claimed.get(1);
                 new TransactionTemplate(new DataSourceTransactionManager(own)).executeWithoutResult(status -> {
                     JournalStore.TaskTransaction ofTask = configured.journal().currentTransaction();
-                    assertThat(ofTask.keepClaim(task)).isTrue();
+                    assertThat(ofTask.keepClaims(List.of(task))).isTrue();
                     assertThat(ofTask.saveCheckpoint(checkpoint(task, "2"))).isEqualTo(1);
-                    assertThat(ofTask.storeSuccess(Transitions.markSucceeded(task, configured.now(), "1")))
+                    assertThat(ofTask.storeSuccesses(List.of(Transitions.markSucceeded(task, configured.now(), "1"))))
                             .isTrue();
                 });
             }
