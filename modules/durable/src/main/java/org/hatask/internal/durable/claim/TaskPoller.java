@@ -372,7 +372,8 @@ final class TaskPoller {
                         runner.epoch(task),
                         dependencies.candidatesForRetry(task).map(Node::id).collect(Collectors.toSet()),
                         task.retry().onNodeLoss(),
-                        task.flow().isKeyed())));
+                        task.flow().isKeyed(),
+                        false)));
     }
 
     /** Returns whether this node may execute the stored tasks of this name now. */

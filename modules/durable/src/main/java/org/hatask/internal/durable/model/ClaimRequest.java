@@ -53,8 +53,10 @@ public record ClaimRequest(
      * @param others the ids of the other nodes to which the worker may leave a task that {@linkplain Avoidance avoids} its node
      * @param onNodeLoss what happens to a task if its node is lost, as declared on the worker's node
      * @param keyed whether the task has a {@link org.hatask.TaskKey} on the worker's node, so that its keys take turns
+     * @param joins whether one run may handle several tasks of this name. The attempts are then excused like those of a claim
+     *     {@linkplain ClaimRequest#inAdvance in advance}, because another task of the run may be the one that crashes the node
      */
-    public record Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed) {
+    public record Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed, boolean joins) {
 
         public Claimable {
             others = Set.copyOf(others);
@@ -110,7 +112,14 @@ public record ClaimRequest(
         Claimable wanted = Objects.requireNonNull(tasks.get(task.task()));
         TaskRecord claimed = task.claimedBy(holder, now, wanted.epoch(), wanted.onNodeLoss());
         boolean isRerun = task.state() == TaskState.PENDING && task.attempt() > 0;
-        return inAdvance && !isRerun ? claimed.edit(draft -> draft.editLastAttempt(TaskAttempt::asExcused)) : claimed;
+        return excuses(wanted) && !isRerun
+                ? claimed.edit(draft -> draft.editLastAttempt(TaskAttempt::asExcused))
+                : claimed;
+    }
+
+    /** Returns whether the new attempts of a name are excused, except those of reruns. */
+    public boolean excuses(Claimable wanted) {
+        return inAdvance || wanted.joins();
     }
 
     /** Returns a new attempt of the worker, for a statement that claims tasks without reading them first. */

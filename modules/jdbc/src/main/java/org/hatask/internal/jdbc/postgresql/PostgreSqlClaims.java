@@ -6,7 +6,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
+import java.util.function.Predicate;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskJson;
@@ -110,8 +110,8 @@ final class PostgreSqlClaims implements ClaimStrategy {
                 SET state = 'RUNNING', worker_id = :worker, last_node_id = :node,
                     claim_no = LEAST(claim_no, %s) + 1,
                     -- The rule of ClaimRequest.claim.
-                    running_attempt = (CASE WHEN :inAdvance AND (state = 'RETRY_WAIT' OR last_node_id IS NULL)
-                        THEN CAST(:excusedAttempts AS text[]) ELSE CAST(:attempts AS text[]) END)[array_position(CAST(:tasks AS text[]), task)]
+                    running_attempt = (CASE WHEN state = 'RETRY_WAIT' OR last_node_id IS NULL
+                        THEN CAST(:attempts AS text[]) ELSE CAST(:reruns AS text[]) END)[array_position(CAST(:tasks AS text[]), task)]
                 -- The array makes the inner query run once. A join might run it again and lock more rows.
                 WHERE id = ANY (ARRAY(
                     SELECT l.id FROM unnest(ARRAY(SELECT DISTINCT rank FROM ranges ORDER BY rank DESC)) g (rank), LATERAL (%s) c,
@@ -146,22 +146,15 @@ final class PostgreSqlClaims implements ClaimStrategy {
         ClaimRequest request = claim.request();
         List<ClaimPositions.Start> starts = claim.starts();
         Map<String, Object> parameters = JdbcClaim.parameters(
-                request,
-                Map.of(
-                        "overdueBefore",
-                        claim.overdueBefore(),
-                        "inAdvance",
-                        request.inAdvance(),
-                        "atMost",
-                        request.atMost()));
+                request, Map.of("overdueBefore", claim.overdueBefore(), "atMost", request.atMost()));
         parameters.put("tasks", request.tasks().keySet().toArray(String[]::new));
         parameters.put(
                 "others",
                 request.tasks().keySet().stream()
                         .map(task -> JdbcClaim.others(request, task))
                         .toArray(String[]::new));
-        parameters.put("attempts", newAttempts(claim, UnaryOperator.identity()));
-        parameters.put("excusedAttempts", newAttempts(claim, TaskAttempt::asExcused));
+        parameters.put("attempts", newAttempts(claim, request::excuses));
+        parameters.put("reruns", newAttempts(claim, _ -> false));
         parameters.put(
                 "startTasks", starts.stream().map(ClaimPositions.Start::task).toArray(String[]::new));
         parameters.put(
@@ -175,11 +168,14 @@ final class PostgreSqlClaims implements ClaimStrategy {
         return claim.newRows(session).select(sql, parameters);
     }
 
-    private static String[] newAttempts(JdbcClaim claim, UnaryOperator<TaskAttempt> change) {
+    private static String[] newAttempts(JdbcClaim claim, Predicate<ClaimRequest.Claimable> isExcused) {
         // Most task names have equal attempts.
         Map<List<TaskAttempt>, String> written = new HashMap<>();
         return claim.request().tasks().values().stream()
-                .map(task -> List.of(change.apply(claim.request().newAttempt(task, claim.now()))))
+                .map(task -> {
+                    TaskAttempt attempt = claim.request().newAttempt(task, claim.now());
+                    return List.of(isExcused.test(task) ? attempt.asExcused() : attempt);
+                })
                 .map(attempts -> written.computeIfAbsent(attempts, TaskJson::writeAttempts))
                 .toArray(String[]::new);
     }

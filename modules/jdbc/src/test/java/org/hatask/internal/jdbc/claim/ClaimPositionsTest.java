@@ -28,7 +28,7 @@ class ClaimPositionsTest {
 
     /** Runs a claim that finds nothing, and returns its starts. */
     private List<Start> claim(String task, Duration length) {
-        ClaimRequest.Claimable claimable = new ClaimRequest.Claimable(epoch, Set.of(), NodeLoss.RERUN, false);
+        ClaimRequest.Claimable claimable = new ClaimRequest.Claimable(epoch, Set.of(), NodeLoss.RERUN, false, false);
         ClaimRequest request = new ClaimRequest(
                 new Lease("w.1", "n1"),
                 Map.of(task, claimable),

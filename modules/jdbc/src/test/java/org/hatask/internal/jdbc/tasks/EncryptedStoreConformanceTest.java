@@ -482,7 +482,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         rotated.workers().register("w.1", "n1", "i1", LEASE);
         ClaimRequest inOrder = new ClaimRequest(
                 new Lease("w.1", "n1"),
-                Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, true)),
+                Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, true, false)),
                 Set.of(),
                 10,
                 false,

@@ -522,7 +522,7 @@ public abstract class FlowControlConformanceTest {
                 failed -> failed.edit(
                         draft -> draft.avoidance = failed.avoidance().forAttemptAt(failed.dueAt(), 1, 2)));
         Map<String, ClaimRequest.Claimable> wanted =
-                Map.of("mail", new ClaimRequest.Claimable(0, Set.of("n3"), NodeLoss.RERUN, true));
+                Map.of("mail", new ClaimRequest.Claimable(0, Set.of("n3"), NodeLoss.RERUN, true, false));
 
         assertThat(store.claim(new ClaimRequest(
                         new Lease("w.1", "n1"), wanted, Set.of(), 1, false, List.of(), null, Integer.MAX_VALUE)))
@@ -767,7 +767,7 @@ public abstract class FlowControlConformanceTest {
         Map<String, ClaimRequest.Claimable> wanted = new HashMap<>();
         for (String name : names) {
             boolean keyed = MAIL_AND_BILL.contains(name);
-            wanted.put(name, new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, keyed));
+            wanted.put(name, new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, keyed, false));
         }
         return new ClaimRequest(
                 new Lease(worker, "n1"), wanted, Set.of(), atMost, false, limits, overdueBefore, Integer.MAX_VALUE);

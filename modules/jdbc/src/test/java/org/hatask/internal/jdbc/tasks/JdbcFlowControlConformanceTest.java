@@ -936,7 +936,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     private static ClaimRequest request(TaskLimit... limits) {
-        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false);
+        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false, false);
         return new ClaimRequest(
                 new Lease("w.1", "n1"),
                 Map.of("mail", wanted, "bill", wanted, "plain", wanted),

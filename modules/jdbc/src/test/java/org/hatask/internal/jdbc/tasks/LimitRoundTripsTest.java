@@ -109,7 +109,7 @@ class LimitRoundTripsTest {
         List<TaskLimit> limits = new ArrayList<>();
         for (int i = 0; i < NAMES; i++) {
             String name = "name" + i;
-            tasks.put(name, new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false));
+            tasks.put(name, new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false, false));
             limits.add(new TaskLimit(name, Set.of(name), rate == null ? 1 : 0, rate, false, false));
         }
         return new ClaimRequest(new Lease("w.1", "n1"), tasks, Set.of(), 32, false, limits, null, Integer.MAX_VALUE);

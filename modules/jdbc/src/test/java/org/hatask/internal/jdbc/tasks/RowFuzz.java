@@ -139,7 +139,7 @@ class RowFuzz {
                 .forEach(TaskRecord::view);
         store.find(List.of("t1")).forEach(RowFuzz::decode);
         Map<String, ClaimRequest.Claimable> wanted =
-                Map.of("work", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false));
+                Map.of("work", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false, false));
         store.claim(TaskStoreFixture.request("w.1", wanted, 1)).forEach(RowFuzz::run);
     }
 

@@ -296,7 +296,7 @@ abstract class TaskClaimConformanceTest extends TaskWriteConformanceTest {
     }
 
     private List<String> claimAs(String node, String... others) {
-        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(0, Set.of(others), NodeLoss.RERUN, false);
+        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(0, Set.of(others), NodeLoss.RERUN, false, false);
         return claimIds(new ClaimRequest(
                 new Lease("w.1", node),
                 Map.of("mail", wanted),
@@ -513,7 +513,7 @@ abstract class TaskClaimConformanceTest extends TaskWriteConformanceTest {
 
     /** Describes a task that another node may also execute. */
     private static ClaimRequest.Claimable wantedBy(String other) {
-        return new ClaimRequest.Claimable(7, Set.of(other), NodeLoss.RERUN, false);
+        return new ClaimRequest.Claimable(7, Set.of(other), NodeLoss.RERUN, false, false);
     }
 
     @Test
@@ -542,6 +542,30 @@ abstract class TaskClaimConformanceTest extends TaskWriteConformanceTest {
                         Integer.MAX_VALUE)))
                 .extracting(TaskRecord::id)
                 .containsExactly("interrupted");
+    }
+
+    @Test
+    void aClaimExcusesOnlyTheNamesThatJoinAndNoRerunAndKeepsTheOrderOfTheQueue() {
+        register("w.1");
+        Map<String, ClaimRequest.Claimable> wanted =
+                Map.of("mail", new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN, false, true), "bill", WANTED);
+        Instant now = store.now();
+        TaskRecord second = submit(task("mail").at(now.minusSeconds(2)).build(store));
+        TaskRecord third = submit(task("bill").at(now.minusSeconds(1)).build(store));
+        TaskRecord first = submit(task("mail").at(now.minusSeconds(3)).build(store));
+
+        List<TaskRecord> claimed = store.claim(request("w.1", wanted, 9));
+
+        assertThat(claimed).extracting(TaskRecord::id).containsExactly(first.id(), second.id(), third.id());
+        assertThat(claimed)
+                .extracting(task -> task.attempts().getLast().excused())
+                .containsExactly(true, true, false);
+
+        change(Transitions.markLost(claimed.getFirst(), store.now(), "died", 9));
+
+        assertThat(store.claim(request("w.1", wanted, 9)))
+                .extracting(task -> task.attempts().getLast().excused())
+                .containsExactly(false);
     }
 
     @Test

@@ -41,7 +41,7 @@ abstract class TaskStoreFixture {
 
     static final Duration LEASE = Duration.ofSeconds(60);
 
-    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN, false);
+    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN, false, false);
     static final Map<String, ClaimRequest.Claimable> ALL = Map.of("mail", WANTED, "bill", WANTED);
 
     TaskStore store;

@@ -376,7 +376,7 @@ abstract class TaskWriteConformanceTest extends TaskStoreFixture {
         register("w.1");
         TaskRecord claimed = store.claim(new ClaimRequest(
                         new Lease("w.1", "n1"),
-                        Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false)),
+                        Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false, false)),
                         Set.of(),
                         1,
                         false,

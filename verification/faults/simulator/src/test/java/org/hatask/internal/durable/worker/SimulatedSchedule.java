@@ -244,7 +244,7 @@ public final class SimulatedSchedule {
                     .collect(Collectors.toSet());
             ClaimRequest request = new ClaimRequest(
                     new Lease(worker, view.self().id()),
-                    Map.of(job.name(), new ClaimRequest.Claimable(0, others, onNodeLoss, false)),
+                    Map.of(job.name(), new ClaimRequest.Claimable(0, others, onNodeLoss, false, false)),
                     Set.of(),
                     1,
                     false,
