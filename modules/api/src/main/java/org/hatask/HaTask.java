@@ -268,6 +268,23 @@ public @interface HaTask {
     int slots() default 0;
 
     /**
+     * Lets one run of the method handle up to this many durable tasks, from 1 to 100. The default, 0, runs each task
+     * alone. The method returns {@code void} and takes one {@code List}, and the task needs its own {@link #retry()}.
+     *
+     * <pre>
+     * &#64;HaTask(delivery = Delivery.DURABLE, bulk = 100, retry = &#64;Retry(maxAttempts = 5))
+     * public void index(List&lt;Long&gt; ids) { ... }
+     * </pre>
+     *
+     * <p>Each call stays one stored task. A node joins the lists of tasks that are due, and never waits for more. If a
+     * joined run fails, each of its tasks runs again alone. {@link #timeout()} and {@link #slots()} apply to the run.
+     *
+     * <p>The method runs with the registered values of its callers, such as a tenant, but without their users and their
+     * MDC. It has no {@linkplain TaskContext#taskId() task id}, no steps and no checkpoints.
+     */
+    int bulk() default 0;
+
+    /**
      * Sets the duration for which a finished stored task is kept. The default is {@code ha.durable.retention} (7 days).
      * A changed value also applies to tasks that have already finished.
      *

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param keys the keys that determine the order of a direct call
  * @param callerTransactions the names of the transaction managers whose writable transactions enclose a direct call
  * @param slotListener receives the reports for a caller that counts the slots of the node; otherwise null
+ * @param tasks how many durable tasks the attempt has joined, of which {@code taskId} names the first; otherwise 1
  */
 public record Attempt(
         TaskDefinition task,
@@ -41,7 +42,44 @@ public record Attempt(
         int depth,
         CallKeys keys,
         Set<String> callerTransactions,
-        @Nullable SlotListener slotListener) {
+        @Nullable SlotListener slotListener,
+        int tasks) {
+
+    /** Creates an attempt of a single call. */
+    public Attempt(
+            TaskDefinition task,
+            String taskId,
+            int number,
+            Partition partition,
+            long epoch,
+            Duration timeout,
+            long deadlineNanos,
+            boolean inheritsDeadline,
+            String callerNode,
+            String callerContext,
+            Trace trace,
+            int depth,
+            CallKeys keys,
+            Set<String> callerTransactions,
+            @Nullable SlotListener slotListener) {
+        this(
+                task,
+                taskId,
+                number,
+                partition,
+                epoch,
+                timeout,
+                deadlineNanos,
+                inheritsDeadline,
+                callerNode,
+                callerContext,
+                trace,
+                depth,
+                keys,
+                callerTransactions,
+                slotListener,
+                1);
+    }
 
     /** Creates an attempt of a direct call without a group, a caller context or a trace. */
     public Attempt(TaskDefinition task, String taskId, int number, long epoch, long deadlineNanos, String callerNode) {
@@ -73,7 +111,8 @@ public record Attempt(
             long nowNanos,
             String callerNode,
             String callerContext,
-            Trace trace) {
+            Trace trace,
+            int tasks) {
         Duration timeout = task.stored().timeout();
         long deadline = nowNanos + timeout.toNanos();
         return new Attempt(
@@ -91,7 +130,8 @@ public record Attempt(
                 0,
                 CallKeys.NONE,
                 Set.of(),
-                null);
+                null,
+                tasks);
     }
 
     /** Describes the deadline for messages, as in {@code its timeout of 1m30s}. */
@@ -116,7 +156,8 @@ public record Attempt(
                 depth,
                 keys,
                 callerTransactions,
-                listener);
+                listener,
+                tasks);
     }
 
     /** Returns the task name, the id and the attempt number, for messages. */

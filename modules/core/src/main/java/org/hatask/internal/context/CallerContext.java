@@ -41,6 +41,14 @@ public interface CallerContext {
     }
 
     /**
+     * Returns the result of {@link #captureForStore} without the user and the MDC, in the form of {@link #captureValues}. Returns
+     * unreadable text unchanged, and throws nothing.
+     */
+    default String registeredValues(String captured) {
+        return captured;
+    }
+
+    /**
      * Adds the submitter's user and values to a prepared context that lacks them. Both texts are results of {@link #captureForStore}.
      * An anonymous user and an empty MDC count as missing.
      *

@@ -84,6 +84,11 @@ public final class UserContext implements CallerContext {
     }
 
     @Override
+    public String registeredValues(String captured) {
+        return others.registeredValues(captured);
+    }
+
+    @Override
     public String merge(String taskName, String prepared, String submitter) {
         if (prepared.equals(submitter)) {
             return prepared;

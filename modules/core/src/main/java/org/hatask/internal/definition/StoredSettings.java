@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param retention how long a finished run is kept; null for the default
  * @param then the task that runs when this task and its children have finished; null if this task forms no batch
  * @param onFailure the failure handler that the task itself declares; null if it declares none
+ * @param bulk how many durable tasks one run may join, at most {@link #MAX_BULK}; 0 if each task runs alone
  */
 public record StoredSettings(
         Duration timeout,
@@ -22,7 +23,11 @@ public record StoredSettings(
         @Nullable NodeConcurrency concurrency,
         @Nullable Duration retention,
         @Nullable String then,
-        @Nullable String onFailure) {
+        @Nullable String onFailure,
+        int bulk) {
+
+    /** The most tasks that one run can join, which is the most that one claim takes. */
+    public static final int MAX_BULK = 100;
 
     static StoredSettings read(TaskMethod task) {
         TaskOverride override = task.override();
@@ -41,7 +46,8 @@ public record StoredSettings(
                 NodeConcurrency.find(task.beanName(), task.beanClass(), task.method(), task.placeholders()),
                 retention,
                 then(task),
-                taskName(task, override.onFailure(), annotation.onFailure()));
+                taskName(task, override.onFailure(), annotation.onFailure()),
+                annotation.bulk());
     }
 
     /** Returns the task that follows the batch, or null if the task is no parent. */

@@ -123,6 +123,11 @@ public final class PageHelperSupport implements CallerCheck {
             }
 
             @Override
+            public String registeredValues(String captured) {
+                return others.registeredValues(withoutPage(captured));
+            }
+
+            @Override
             public String merge(String taskName, String prepared, String submitter) {
                 return others.merge(taskName, withoutPage(prepared), withoutPage(submitter));
             }

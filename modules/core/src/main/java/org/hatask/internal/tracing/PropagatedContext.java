@@ -102,7 +102,7 @@ public final class PropagatedContext implements CallerContext {
         }
     }
 
-    private List<? extends RegisteredValue> registeredValues() {
+    private List<? extends RegisteredValue> registrations() {
         return scopedBeans.isEmpty()
                 ? threadLocals.get()
                 : Stream.<RegisteredValue>concat(scopedBeans.stream(), threadLocals.get().stream())
@@ -112,7 +112,7 @@ public final class PropagatedContext implements CallerContext {
     @Override
     public String capture(String taskName) {
         ObjectNode values = null;
-        for (RegisteredValue registered : registeredValues()) {
+        for (RegisteredValue registered : registrations()) {
             JsonNode value = serialize(taskName, registered);
             if (value != null) {
                 values = values == null ? JSON.createObjectNode() : values;
@@ -124,13 +124,37 @@ public final class PropagatedContext implements CallerContext {
 
     @Override
     public String captureValues(String taskName) {
-        Map<String, JsonNode> sorted = new TreeMap<>();
-        for (RegisteredValue registered : registeredValues()) {
+        ObjectNode values = JSON.createObjectNode();
+        for (RegisteredValue registered : registrations()) {
             JsonNode value = isMdc(registered) ? null : serialize(taskName, registered);
             if (value != null) {
-                sorted.put(registered.key(), value.isObject() ? sortByKey(value) : value);
+                values.set(registered.key(), value);
             }
         }
+        return toSortedJson(taskName, values);
+    }
+
+    @Override
+    public String registeredValues(String captured) {
+        if (captured.isEmpty() || captured.startsWith("\t")) {
+            return "";
+        }
+        ObjectNode values = parse(captured);
+        if (values == null) {
+            return captured;
+        }
+        values.remove(MDC_KEY);
+        try {
+            return toSortedJson("", values);
+        } catch (HaTaskRejectedException | JacksonException _) {
+            // Escaping can make the text of a modified row too long.
+            return captured;
+        }
+    }
+
+    private static String toSortedJson(String taskName, ObjectNode values) {
+        Map<String, JsonNode> sorted = new TreeMap<>();
+        values.forEachEntry((key, value) -> sorted.put(key, value.isObject() ? sortByKey(value) : value));
         return sorted.isEmpty() ? "" : toJson(taskName, JSON.createObjectNode().setAll(sorted));
     }
 
@@ -170,7 +194,7 @@ public final class PropagatedContext implements CallerContext {
 
     private boolean isFrameworkKey(String key) {
         return RegisteredValue.isFrameworkKey(key)
-                || registeredValues().stream().anyMatch(value -> value.key().equals(key) && value.belongsToFramework());
+                || registrations().stream().anyMatch(value -> value.key().equals(key) && value.belongsToFramework());
     }
 
     /** The texts of equal values can differ: in the order of a set, or because another release has written one of them. */
@@ -197,7 +221,7 @@ public final class PropagatedContext implements CallerContext {
         if (values == null) {
             return Optional.of(INVALID);
         }
-        for (RegisteredValue registered : registeredValues()) {
+        for (RegisteredValue registered : registrations()) {
             JsonNode value = values.remove(registered.key());
             if (value != null && registered.isCopied() && !registered.belongsToFramework()) {
                 try {
@@ -429,7 +453,7 @@ public final class PropagatedContext implements CallerContext {
     }
 
     private boolean hasValueOtherThanMdc() {
-        for (RegisteredValue registered : registeredValues()) {
+        for (RegisteredValue registered : registrations()) {
             try {
                 Object value = isMdc(registered) ? null : registered.read();
                 if (value != null && (!isFrameworkState(registered, value) || copyForCallback(registered) != null)) {

@@ -117,7 +117,7 @@ final class TestTasks {
                     new RetrySettings(
                             1, Duration.ZERO, 1, Duration.ZERO, 0, List.of(), List.of(), false, NodeLoss.RERUN),
                     new DirectSettings(Duration.ofMinutes(1), Duration.ofSeconds(1), false, false),
-                    new StoredSettings(TaskDefinition.NO_LIMIT, TaskDefinition.NO_LIMIT, null, null, null, null),
+                    new StoredSettings(TaskDefinition.NO_LIMIT, TaskDefinition.NO_LIMIT, null, null, null, null, 0),
                     new ScheduleSettings(false, List.of(), Duration.ZERO, Misfire.RUN_ONCE));
         } catch (NoSuchMethodException e) {
             throw new AssertionError(e);

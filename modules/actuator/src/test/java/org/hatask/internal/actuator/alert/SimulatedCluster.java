@@ -352,7 +352,7 @@ final class SimulatedCluster extends SimulatedClock {
             if (taskStoreOutage == null && member.isUp() && member.hasFreeSlot(task) && mayClaim(member, task)) {
                 taskStore.start(id, member.id);
                 Attempt attempt =
-                        Attempt.ofRun(task, id, number, Partition.CLUSTER, 0, now(), member.id, "", Trace.NONE);
+                        Attempt.ofRun(task, id, number, Partition.CLUSTER, 0, now(), member.id, "", Trace.NONE, 1);
                 member.execute(attempt, run).thenAccept(outcome -> {
                     if (outcome instanceof Outcome.Succeeded) {
                         taskStore.succeed(id);

@@ -234,7 +234,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 System.nanoTime(),
                 self().id(),
                 "",
-                Trace.NONE);
+                Trace.NONE,
+                1);
         RunJournal journal = new RunJournal(planned, dependencies.storeAdvice());
         return new OwnAttempt(
                 attempt, journal, dependencies.executor().submitStored(attempt, () -> new Object[0], journal));

@@ -239,7 +239,8 @@ public final class AttemptRunner {
                 nanoTime.getAsLong(),
                 record.submittedBy(),
                 context.values(),
-                context.trace());
+                context.trace(),
+                1);
     }
 
     /**
