@@ -17,7 +17,7 @@ import org.hatask.internal.health.Verdict;
  */
 final class ClaimPlanner {
 
-    private static final int MAX_CLAIM_SIZE = 100;
+    static final int MAX_CLAIM_SIZE = 100;
 
     /** After this many claims by priority, one claim first takes the overdue tasks, so that low priorities get starts too. */
     private static final int CLAIMS_BY_PRIORITY = 4;

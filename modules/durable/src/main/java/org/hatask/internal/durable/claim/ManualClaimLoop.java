@@ -18,7 +18,7 @@ import org.hatask.internal.durable.worker.ClaimedTasks;
 import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 
-/** Claims one task at a time when a test asks for it, and waits for the attempt. The thread of the test owns the instance. */
+/** Claims the tasks of one run at a time when a test asks for it, and waits for the attempt. The thread of the test owns the instance. */
 public final class ManualClaimLoop {
 
     private static final long CHECK_MILLIS = 10;
@@ -82,10 +82,22 @@ public final class ManualClaimLoop {
         ClaimRequest request = poller.requestForOne(names);
         List<TaskRecord> records = store.claim(request);
         for (TaskRecord record : records) {
-            run(poller.toClaimed(record, request));
+            BulkClaims.groups(withFurtherTasks(poller.toClaimed(record, request), request))
+                    .forEach(this::run);
             due.onChanged(record.task());
         }
         return !records.isEmpty();
+    }
+
+    /** Adds the due tasks that fill the run of a method with {@code bulk}. Those that cannot join get runs of their own. */
+    private List<ClaimedTask> withFurtherTasks(ClaimedTask first, ClaimRequest request) {
+        List<ClaimedTask> claimed = new ArrayList<>(List.of(first));
+        int further = first.task().stored().bulk() - 1;
+        if (first.joinKey() != null && further > 0) {
+            store.claim(request.narrowedTo(Set.of(first.task().name()), further))
+                    .forEach(record -> claimed.add(poller.toClaimed(record, request)));
+        }
+        return claimed;
     }
 
     /** Returns whether this node may now start the tasks of this name. */
@@ -100,16 +112,16 @@ public final class ManualClaimLoop {
                 .orElseThrow()
                 .after();
         ClaimedTask claimed = poller.toClaimed(record, request);
-        run(claimed);
+        run(List.of(claimed));
         return claimed.attempt() != null;
     }
 
-    private void run(ClaimedTask claimed) {
-        started.add(claimed);
+    private void run(List<ClaimedTask> members) {
+        started.addAll(members);
         ClaimedTask next;
         // No other thread may start the task, which would then miss the transaction of the test.
         synchronized (claimedTasks) {
-            claimedTasks.add(List.of(claimed)).forEach(runner::release);
+            claimedTasks.add(members).forEach(runner::release);
             next = claimedTasks.assignSlot();
         }
         if (next != null) {
@@ -118,7 +130,7 @@ public final class ManualClaimLoop {
         // The latest task comes first, because its end lets the tasks continue that wait for it.
         for (int i = started.size() - 1; i >= 0; i--) {
             ClaimedTask task = started.get(i);
-            while (!task.ended().isDone() && !awaited.isWaiting(task.record().id())) {
+            while (!task.ended().isDone() && !awaited.isWaiting(task.joined().getFirst().record().id())) {
                 awaitBriefly(task);
             }
         }
@@ -146,7 +158,8 @@ public final class ManualClaimLoop {
     private static @Nullable Throwable errorOf(ClaimedTask task) {
         Throwable thrown = task.ended().join();
         TaskFailure failure = task.record().failure();
-        if (failure == null || task.record().state() == TaskState.SUCCEEDED) {
+        // The failure of a joined task is that of an earlier attempt.
+        if (failure == null || task.record().state() == TaskState.SUCCEEDED || task.joined().size() > 1) {
             return null;
         }
         return thrown != null ? thrown : new HaException("Task " + task + " has failed: " + failure.message());
@@ -160,6 +173,6 @@ public final class ManualClaimLoop {
 
     /** Deserializes the arguments as an attempt would. */
     public @Nullable Object[] arguments(TaskDefinition task, TaskRecord record) {
-        return runner.readArguments(task, record);
+        return runner.inputs().arguments(task, List.of(record));
     }
 }

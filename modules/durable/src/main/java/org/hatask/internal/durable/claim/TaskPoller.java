@@ -36,6 +36,7 @@ import org.hatask.internal.durable.worker.AttemptRunner;
 import org.hatask.internal.durable.worker.ClaimedTask;
 import org.hatask.internal.durable.worker.ClaimedTasks;
 import org.hatask.internal.durable.worker.DurableDependencies;
+import org.hatask.internal.durable.worker.JoinKey;
 import org.hatask.internal.durable.worker.WorkerLease;
 import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.health.Verdict;
@@ -183,6 +184,9 @@ final class TaskPoller {
         /** The names with a key or a limit. None is left out, because only the store can decide whose turn it is. */
         private final Set<String> controlled;
 
+        /** The names with {@code bulk} that have had a full claim. They keep free slots, so their backlog would fill each further claim. */
+        private final Set<String> served = new HashSet<>();
+
         /** The names on the shortlist for each slot. Grows after each claim that was not full, so that a round has few claims. */
         private long namesPerSlot = 2;
 
@@ -219,12 +223,16 @@ final class TaskPoller {
             List<TaskRecord> records = store.claim(request, pacer::retrySoon);
             planner.onClaimed(records.size());
             records.forEach(record -> shortlist.onChanged(record.task()));
-            List<ClaimedTask> claimed = reconciler.withoutRepeatedClaims(records).stream()
-                    .map(record -> toClaimed(record, request))
-                    .toList();
-            claimedTasks.add(claimed).forEach(runner::release);
-            runner.startWaitingTasks();
             boolean isFull = records.size() == plan.atMost();
+            List<ClaimedTask> claimed = new ArrayList<>(toClaimed(records, request));
+            try {
+                if (isFull) {
+                    fillRuns(claimed, request);
+                }
+            } finally {
+                claimedTasks.add(claimed).forEach(runner::release);
+                runner.startWaitingTasks();
+            }
             hasBacklog = isFull || plan.names().size() < executable.size();
             if (!isFull) {
                 plan.names().forEach(shortlist::onChanged);
@@ -237,8 +245,30 @@ final class TaskPoller {
             return isFull;
         }
 
+        /** Adds further tasks of the names with {@code bulk} to those of a full claim. */
+        private void fillRuns(List<ClaimedTask> claimed, ClaimRequest request) {
+            Map<String, List<ClaimedTask>> byName = claimed.stream()
+                    .filter(task -> task.task().stored().bulk() > 1)
+                    .collect(Collectors.groupingBy(task -> task.task().name()));
+            byName.keySet().removeIf(name -> controlled.contains(name) || verdict(name) != Verdict.Answer.RUN);
+            served.addAll(byName.keySet());
+            byName.forEach((name, first) -> BulkClaims.fillRuns(first, count -> {
+                ClaimRequest further = request.narrowedTo(Set.of(name), count);
+                List<ClaimedTask> found = toClaimed(store.claim(further, pacer::retrySoon), further);
+                claimed.addAll(found);
+                return found;
+            }));
+        }
+
+        private List<ClaimedTask> toClaimed(List<TaskRecord> records, ClaimRequest request) {
+            return reconciler.withoutRepeatedClaims(records).stream()
+                    .map(record -> TaskPoller.this.toClaimed(record, request))
+                    .toList();
+        }
+
         private List<Demand> demands() {
             Map<String, Integer> freeSlots = claimedTasks.capacity(executable);
+            freeSlots.keySet().removeAll(served);
             int common = commonPrefetch();
             Set<String> first = shortlist.first(
                     freeSlots,
@@ -351,8 +381,9 @@ final class TaskPoller {
     ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
         TaskDefinition task = definition(record.task());
         List<TaskLimit> ofTask = ClusterLimits.applyingTo(task.name(), request.limits());
-        return new ClaimedTask(
-                request.holder().worker(), task, record, nanoTime.getAsLong(), request.rank(record), ofTask);
+        String worker = request.holder().worker();
+        JoinKey joinKey = ofTask.isEmpty() ? runner.inputs().joinKey(task, record, worker) : null;
+        return new ClaimedTask(worker, task, record, nanoTime.getAsLong(), request.rank(record), ofTask, joinKey);
     }
 
     /** Returns whether more tasks may be due than the last claim had capacity for. */
@@ -373,7 +404,7 @@ final class TaskPoller {
                         dependencies.candidatesForRetry(task).map(Node::id).collect(Collectors.toSet()),
                         task.retry().onNodeLoss(),
                         task.flow().isKeyed(),
-                        false)));
+                        task.stored().bulk() > 1)));
     }
 
     /** Returns whether this node may execute the stored tasks of this name now. */

@@ -6,7 +6,7 @@
  *
  * <ul>
  *   <li>A <em>claim</em> makes due tasks {@code RUNNING} in the store, under the lease of this node.
- *   <li>A <em>slot</em> is the capacity to execute one task.
+ *   <li>A <em>slot</em> is the capacity to execute one task, or several that a method with {@code bulk} joins.
  *   <li>A <em>name</em> stands for all stored tasks of one method.
  *   <li>A <em>round</em> is one poll. It consists of one or more claims.
  *   <li>To <em>prefetch</em> is to claim tasks for which no slot is free yet.
@@ -34,6 +34,7 @@
  *   <li>The store returns tasks by priority, and then by due time. Every fifth successful claim takes overdue tasks first, so that low
  *       priorities get starts too. The store skips the tasks whose {@code Avoidance} names this node, and the <em>barred</em> tasks, whose
  *       earlier attempts still hold half of their name's slots here.
+ *   <li>After a full claim, {@code BulkClaims} claims further tasks of each name with {@code bulk}, until they fill its runs.
  *   <li>The tasks enter {@code ClaimedTasks}, and {@code AttemptRunner} starts those that get a slot. A task that gets no slot within half
  *       a second is released, and keeps its place. If a claim was full, the next round follows at once.
  *   <li>If announced tasks may remain, {@code TaskSignals} wakes another node. A lost signal only delays a task until the next poll.
@@ -49,7 +50,7 @@
  *   <li>The node cannot read a task: the task is set aside, and {@code UnreadableTasks} on a node that can read it returns it to its queue.
  * </ul>
  *
- * <p>In the test kit, {@code ManualClaimLoop} replaces the rounds, and claims one task at a time. {@code DueNames} chooses the names
+ * <p>In the test kit, {@code ManualClaimLoop} replaces the rounds, and claims the tasks of one run at a time. {@code DueNames} chooses the names
  * of each such claim.
  */
 @NullMarked

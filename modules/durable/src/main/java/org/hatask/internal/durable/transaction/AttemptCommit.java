@@ -58,7 +58,7 @@ final class AttemptCommit {
 
     /** Must precede the method, because a marker shows only what has happened after its insert. */
     void insertMarker() {
-        hasMarker = transaction.insertMarkers(List.of(claim.record()));
+        hasMarker = transaction.insertMarkers(claim.joinedRecords());
         // A rollback to an earlier savepoint removes the marker.
         transaction.onCompletion(_ -> hasMarker = false);
     }
@@ -127,8 +127,8 @@ final class AttemptCommit {
         // JPA has flushed by now, and the store has neither locked the task nor written the checkpoint.
         hasWrittenNothing = futureIsPending && !transaction.mayHaveWritten();
         boolean held = success == null
-                ? transaction.keepClaims(List.of(claim.record()))
-                : transaction.storeSuccesses(List.of(success.record()));
+                ? transaction.keepClaims(claim.joinedRecords())
+                : transaction.storeSuccesses(success.records());
         if (!held) {
             throw new TaskStoreException(
                     "The transaction of task " + claim.record()
@@ -136,7 +136,7 @@ final class AttemptCommit {
                     null);
         }
         if (hasMarker) {
-            transaction.deleteMarkers(List.of(claim.record()));
+            transaction.deleteMarkers(claim.joinedRecords());
         }
         if (futureIsPending && !hasWrittenNothing) {
             transaction.failOnNodeLoss(claim.record());

@@ -39,7 +39,7 @@ import org.springframework.util.function.SingletonSupplier;
  */
 public final class AttemptTransactions implements TransactionHook {
 
-    record Success(Outcome.Succeeded outcome, TaskRecord record) {}
+    record Success(Outcome.Succeeded outcome, List<TaskRecord> records) {}
 
     private record Deferred(Thread thread, Change change) {}
 
@@ -191,7 +191,7 @@ public final class AttemptTransactions implements TransactionHook {
 
     /** Builds the success just before the commit, and throws if the attempt was stopped since its method returned. */
     Success toSuccess(TransactionalCall call, Outcome.Succeeded outcome) {
-        TaskRecord succeeded = recorder.succeededRecord(outcome);
+        List<TaskRecord> succeeded = recorder.succeededRecords(outcome);
         call.requireNotStopped();
         return new Success(outcome, succeeded);
     }
@@ -215,9 +215,9 @@ public final class AttemptTransactions implements TransactionHook {
         return success == null ? null : success.outcome();
     }
 
-    /** Returns the record of the success that a transaction has committed, or null. */
-    public @Nullable TaskRecord committedRecord() {
-        return success == null ? null : success.record();
+    /** Returns the {@linkplain Claim#joinedRecords records} after the success that a transaction has committed, or null. */
+    public @Nullable List<TaskRecord> committedRecords() {
+        return success == null ? null : success.records();
     }
 
     @Override

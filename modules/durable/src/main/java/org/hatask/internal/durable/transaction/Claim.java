@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.transaction;
 
+import java.util.List;
 import org.hatask.internal.durable.model.TaskRecord;
 
 /** This node's claim on a running task, as far as the transactions of the attempt need it. The worker owns the claim. Thread-safe. */
@@ -7,6 +8,9 @@ public interface Claim {
 
     /** Returns the record that this node last read or wrote. */
     TaskRecord record();
+
+    /** Returns the records of all tasks that the attempt executes. Only a method with {@code bulk} has more than one. */
+    List<TaskRecord> joinedRecords();
 
     /** Records that the attempt uses a transaction, a checkpoint or a batch in the store. */
     void markRecordsState();

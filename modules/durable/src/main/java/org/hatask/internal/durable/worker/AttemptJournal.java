@@ -140,7 +140,7 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
 
     @Override
     public void reportProgress(String text) {
-        claimed.setProgress(text);
+        claimed.joined().forEach(member -> member.setProgress(text));
     }
 
     @Override
@@ -149,9 +149,11 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
     }
 
     @Override
-    public TaskRecord succeededRecord(Outcome.Succeeded outcome) {
-        TaskRecord running = Transitions.withProgress(claimed.record(), claimed.progress());
-        return rules.transition(claimed, outcome, null).apply(running);
+    public List<TaskRecord> succeededRecords(Outcome.Succeeded outcome) {
+        UnaryOperator<TaskRecord> succeed = rules.transition(claimed, outcome, null);
+        return claimed.joined().stream()
+                .map(member -> succeed.apply(Transitions.withProgress(member.record(), member.progress())))
+                .toList();
     }
 
     @Override

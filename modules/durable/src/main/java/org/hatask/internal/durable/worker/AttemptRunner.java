@@ -2,6 +2,7 @@ package org.hatask.internal.durable.worker;
 
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -17,15 +18,14 @@ import org.hatask.Role;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskCodec;
+import org.hatask.internal.attempt.Trace;
 import org.hatask.internal.definition.EligibleNodes;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
-import org.hatask.internal.durable.submit.FailureSnapshot;
 import org.hatask.internal.durable.transaction.AttemptTransactions;
 import org.hatask.internal.durable.transaction.FailuresAfterCommit;
 import org.hatask.internal.durable.worker.ChangeWriter.WriteResult;
@@ -61,7 +61,7 @@ public final class AttemptRunner {
     private final DurableDependencies dependencies;
     private final TaskExecutor executor;
     private final TaskCodec codec;
-    private final TaskRegistry registry;
+    private final AttemptInputs inputs;
     private final List<TaskFeature> features;
     private final Duration pollInterval;
     private final LongSupplier nanoTime;
@@ -109,7 +109,7 @@ public final class AttemptRunner {
         this.dependencies = dependencies;
         this.executor = dependencies.executor();
         this.codec = dependencies.codec();
-        this.registry = dependencies.registry().get();
+        this.inputs = new AttemptInputs(dependencies, features);
         this.features = features;
         this.pollInterval = pollInterval;
         this.nanoTime = nanoTime;
@@ -158,54 +158,73 @@ public final class AttemptRunner {
                 : 0;
     }
 
-    public void start(ClaimedTask claimed) {
-        claimed.markStart(nanoTime.getAsLong());
-        TaskDefinition task = claimed.task();
+    /** Starts the run of a task from {@link ClaimedTasks#assignSlot}. */
+    public void start(ClaimedTask first) {
+        List<ClaimedTask> members = first.run().members();
+        long now = nanoTime.getAsLong();
+        members.forEach(member -> member.markStart(now));
+        TaskDefinition task = first.task();
         long epoch = epoch(task);
         // A MASTER task needs the mastership under which it was claimed.
         boolean hasRole = task.placement().role() != Role.MASTER
-                || (epoch != 0 && claimed.record().epoch() == epoch);
-        if (!lease.isHeldBy(claimed.worker()) || !hasRole || !admits(task)) {
+                || (epoch != 0 && first.record().epoch() == epoch);
+        if (!lease.isHeldBy(first.worker()) || !hasRole || !admits(task)) {
             // The poller checks the same conditions, so the task needs no pause.
-            finish(claimed, this::releaseInPlace);
+            finishAll(members, this::releaseInPlace);
         } else if (!dependencies.tryTakeAttempt(
-                task, claimed.record().failures(), () -> dependencies.alternatives(task))) {
-            finish(claimed, record -> Transitions.release(record, store.now().plus(pollInterval)));
+                task, first.record().failures(), () -> dependencies.alternatives(task))) {
+            finishAll(members, record -> Transitions.release(record, store.now().plus(pollInterval)));
         } else {
-            execute(claimed, epoch);
+            List<ClaimedTask> starting = finishReplaced(members);
+            if (!starting.isEmpty()) {
+                execute(starting, epoch);
+            }
         }
     }
 
-    /** Submits the attempt of a RUNNING record, unless the lease was lost, the task was cancelled or the node has started to stop. */
-    private void execute(ClaimedTask claimed, long epoch) {
-        TaskRecord record = claimed.record();
-        UnaryOperator<TaskRecord> replacement = askFeatures(claimed);
-        if (replacement != null) {
-            finish(claimed, replacement);
+    /** Finishes the tasks that were cancelled, or for which a feature stores another change. Returns the other tasks. */
+    private List<ClaimedTask> finishReplaced(List<ClaimedTask> members) {
+        List<ClaimedTask> starting = new ArrayList<>(members.size());
+        for (ClaimedTask member : members) {
+            UnaryOperator<TaskRecord> replacement = askFeatures(member);
+            if (replacement != null) {
+                finish(member, replacement, null);
+            } else if (member.record().cancelRequested()) {
+                finish(member, this::releaseInPlace, null);
+            } else {
+                starting.add(member);
+            }
+        }
+        return starting;
+    }
+
+    /** Submits the attempt of RUNNING records, unless the lease was lost or the node has started to stop. */
+    private void execute(List<ClaimedTask> members, long epoch) {
+        ClaimedTask first = members.getFirst();
+        Attempt attempt = newAttempt(first, members.size(), epoch);
+        if (!lease.isHeldBy(first.worker()) || !claimedTasks.start(members, attempt)) {
+            finishAll(members, this::releaseInPlace);
             return;
         }
-        Attempt attempt = newAttempt(claimed.task(), record, epoch);
-        if (!lease.isHeldBy(claimed.worker()) || record.cancelRequested() || !claimedTasks.start(claimed, attempt)) {
-            finish(claimed, this::releaseInPlace);
-            return;
-        }
-        AttemptJournal journal = new AttemptJournal(
-                claimed, changeWriter, store.journal(), claimChecks, codec, rules, failuresAfterCommit);
+        AttemptJournal journal =
+                new AttemptJournal(first, changeWriter, store.journal(), claimChecks, codec, rules, failuresAfterCommit);
+        List<TaskRecord> records = first.joinedRecords();
         CompletableFuture<Outcome> outcome;
         try {
-            outcome = executor.submitStored(attempt, () -> readArguments(claimed.task(), record), journal);
+            outcome = executor.submitStored(attempt, () -> inputs.arguments(first.task(), records), journal);
         } catch (RuntimeException | Error e) {
             log.error(
                     "Task {} could not be submitted to the executor. The task returns to the task store to run later",
-                    claimed,
+                    first,
                     e);
-            finish(claimed, this::releaseAfterError);
+            finishAll(members, this::releaseAfterError);
             return;
         }
-        boolean awaitsEnd = record.isExclusive() || claimed.holdsLimit();
+        boolean awaitsEnd = records.getFirst().isExclusive() || first.holdsLimit();
         whenComplete(withTimeout(outcome, attempt, awaitsEnd), (result, error) -> {
-            keepSlotUntilDone(claimed, outcome);
-            finishAttempt(claimed, journal, result, error);
+            keepSlotUntilDone(first, outcome);
+            finishAttempt(first, journal, result, error);
+            startWaitingTasks();
         });
     }
 
@@ -228,19 +247,20 @@ public final class AttemptRunner {
         }
     }
 
-    private Attempt newAttempt(TaskDefinition task, TaskRecord record, long epoch) {
-        StoredContext context = StoredContext.parse(record.context());
+    private Attempt newAttempt(ClaimedTask first, int tasks, long epoch) {
+        TaskRecord record = first.record();
+        StoredContext context = inputs.context(first.task(), record);
         return Attempt.ofRun(
-                task,
+                first.task(),
                 record.id(),
                 record.attempt(),
-                EligibleNodes.partition(task),
+                EligibleNodes.partition(first.task()),
                 epoch,
                 nanoTime.getAsLong(),
                 record.submittedBy(),
                 context.values(),
-                context.trace(),
-                1);
+                tasks == 1 ? context.trace() : Trace.NONE,
+                tasks);
     }
 
     /**
@@ -271,16 +291,23 @@ public final class AttemptRunner {
     }
 
     /**
-     * Stores the outcome of an attempt, and starts the next tasks.
+     * Stores the outcome of an attempt.
      *
      * @param result null if the engine failed with {@code error}
      */
     private void finishAttempt(
             ClaimedTask claimed, AttemptJournal journal, @Nullable Outcome result, @Nullable Throwable error) {
         AttemptTransactions transactions = journal.transactions();
-        TaskRecord committed = transactions.committedRecord();
+        List<ClaimedTask> members = claimed.joined();
+        List<TaskRecord> committed = transactions.committedRecords();
         if (committed != null) {
-            finishCommitted(claimed, committed);
+            for (int i = 0; i < members.size(); i++) {
+                finishCommitted(members.get(i), committed.get(i));
+            }
+            return;
+        }
+        if (members.size() > 1) {
+            finishJoined(claimed, transactions.withRealCause(result), error);
             return;
         }
         Outcome judged =
@@ -297,21 +324,18 @@ public final class AttemptRunner {
                 claimed,
                 running -> journal.endWithReset(storesTraceId ? journal.withTraceId(running) : running, end),
                 thrown);
-        startWaitingTasks();
     }
 
-    public @Nullable Object[] readArguments(TaskDefinition task, TaskRecord record) {
-        executor.checkContext(task, StoredContext.parse(record.context()).values());
-        for (TaskFeature feature : features) {
-            Optional<Object[]> arguments = feature.readArguments(task, record);
-            if (arguments.isPresent()) {
-                return arguments.get();
-            }
+    private void finishJoined(ClaimedTask first, @Nullable Outcome result, @Nullable Throwable error) {
+        Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
+        if (thrown != null || (result instanceof Outcome.Unknown unknown && unknown.timedOut())) {
+            FailureLog.logJoined(first, thrown, retryLog);
         }
-        String json = record.arguments();
-        return record.failureOf() != null
-                ? new Object[] {FailureSnapshot.read(json, registry, codec)}
-                : codec.readStoredArguments(task, json);
+        finishAll(first.joined(), rules.joinedTransition(first, result, error));
+    }
+
+    public AttemptInputs inputs() {
+        return inputs;
     }
 
     private void noteFailure(ClaimedTask claimed, Outcome.Failed failed, @Nullable Outcome judged) {
@@ -332,8 +356,8 @@ public final class AttemptRunner {
         return Transitions.release(record, store.now());
     }
 
-    private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> transition) {
-        finish(claimed, transition, null);
+    private void finishAll(List<ClaimedTask> members, UnaryOperator<TaskRecord> transition) {
+        members.forEach(member -> finish(member, transition, null));
     }
 
     /**
@@ -354,7 +378,6 @@ public final class AttemptRunner {
         claimed.setRecord(succeeded);
         remove(claimed, WriteResult.WRITTEN, null);
         claimed.ended().complete(null);
-        startWaitingTasks();
     }
 
     /** Releases a FINISHING task that was never started. The task keeps its place in its queue, and any node can claim it. */

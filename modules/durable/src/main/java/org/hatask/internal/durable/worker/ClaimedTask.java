@@ -3,6 +3,7 @@ package org.hatask.internal.durable.worker;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
@@ -62,9 +63,12 @@ public final class ClaimedTask implements Claim {
     private final long claimedNanos;
     private final int rank;
     private final List<TaskLimit> limits;
+    private final @Nullable JoinKey joinKey;
     private final CompletableFuture<@Nullable Throwable> ended = new CompletableFuture<>();
     private volatile ClaimState state = ClaimState.WAITING;
     private volatile TaskRecord record;
+    private volatile @Nullable Run run;
+    private volatile List<ClaimedTask> joined = List.of(this);
     private volatile @Nullable Attempt attempt;
     private volatile @Nullable LogContext logContext;
     private volatile long startNanos;
@@ -92,6 +96,7 @@ public final class ClaimedTask implements Claim {
      * @param worker the id of the {@link WorkerLease} under which this node has claimed the task
      * @param rank among the tasks that wait for a slot, a higher rank starts first
      * @param limits the limits of the task at the time of the claim
+     * @param joinKey null if the task runs alone
      */
     public ClaimedTask(
             String worker,
@@ -99,7 +104,9 @@ public final class ClaimedTask implements Claim {
             TaskRecord record,
             long claimedNanos,
             int rank,
-            List<TaskLimit> limits) {
+            List<TaskLimit> limits,
+            @Nullable JoinKey joinKey) {
+        this.joinKey = joinKey;
         this.rank = rank;
         this.limits = limits;
         this.worker = worker;
@@ -138,6 +145,29 @@ public final class ClaimedTask implements Claim {
 
     public List<TaskLimit> limits() {
         return limits;
+    }
+
+    public @Nullable JoinKey joinKey() {
+        return joinKey;
+    }
+
+    /** Returns the run of a task that has got a slot. */
+    Run run() {
+        return Objects.requireNonNull(run);
+    }
+
+    void setRun(Run newRun) {
+        run = newRun;
+    }
+
+    /** Returns the tasks that share the attempt, including this one. */
+    public List<ClaimedTask> joined() {
+        return joined;
+    }
+
+    @Override
+    public List<TaskRecord> joinedRecords() {
+        return joined.stream().map(ClaimedTask::record).toList();
     }
 
     /** Returns whether the claim keeps other tasks from starting, so that the claim must last until the work has really ended. */
@@ -195,7 +225,8 @@ public final class ClaimedTask implements Claim {
         return attempt;
     }
 
-    void setAttempt(Attempt newAttempt) {
+    void setAttempt(Attempt newAttempt, List<ClaimedTask> members) {
+        joined = members;
         attempt = newAttempt;
     }
 
@@ -206,7 +237,7 @@ public final class ClaimedTask implements Claim {
 
     @Override
     public void markRecordsState() {
-        recordsState = true;
+        joined.forEach(member -> member.recordsState = true);
     }
 
     @Override

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks the tasks that this node has claimed, in claim order, and their execution slots. Every change of state of a
  * {@link ClaimedTask} happens here, under this object's monitor, so the slots always agree with the states.
  *
- * <p>A slot is the capacity to execute one durable task. The <em>final change</em> is the write that ends a claim, by storing an
+ * <p>A slot is the capacity to execute one {@link Run}. The <em>final change</em> is the write that ends a claim, by storing an
  * outcome or by releasing the task.
  *
  * <p>A task is tracked until the write of its final change has completed. If this node claims the task again before then, the task has
@@ -76,6 +76,7 @@ public final class ClaimedTasks {
     /** Two subsets by state, so that a start need not scan thousands of running tasks. */
     private final Set<ClaimedTask> waiting = new LinkedHashSet<>();
 
+    /** Has only the last member of a run, whose outcomes are written together. */
     private final Set<ClaimedTask> finishing = new HashSet<>();
 
     /**
@@ -163,7 +164,10 @@ public final class ClaimedTasks {
         return suspect.nodeDeaths() >= lastChance ? 0 : lastChance - 1;
     }
 
-    /** Assigns a slot to the waiting task of the highest rank for which one is free, oldest first. Returns that task, or null. */
+    /**
+     * Assigns a slot to the waiting task of the highest rank for which one is free, oldest first, and to the tasks that can join it. Returns
+     * that first task, or null.
+     */
     public synchronized @Nullable ClaimedTask assignSlot() {
         if (waiting.isEmpty() || finishingCapacity() <= 0) {
             return null;
@@ -183,21 +187,39 @@ public final class ClaimedTasks {
             }
         }
         if (best != null) {
-            best.moveTo(ClaimState.STARTING);
-            waiting.remove(best);
+            Run run = new Run(withJoinable(best));
+            for (ClaimedTask member : run.members()) {
+                member.moveTo(ClaimState.STARTING);
+                member.setRun(run);
+                waiting.remove(member);
+            }
             slotsOf(best.task().name()).forceAcquire(best.task().name());
         }
         return best;
     }
 
+    private List<ClaimedTask> withJoinable(ClaimedTask first) {
+        JoinKey key = first.joinKey();
+        if (key == null) {
+            return List.of(first);
+        }
+        Stream<ClaimedTask> others = waiting.stream()
+                .filter(other -> other != first && key.equals(other.joinKey()) && mayRunBesideOthers(other));
+        return Stream.concat(Stream.of(first), others)
+                .limit(first.task().stored().bulk())
+                .toList();
+    }
+
     /**
-     * Marks the task as running, or returns false after {@link #close}. A shutdown therefore either finds the attempt or prevents its
+     * Marks the tasks as running, or returns false after {@link #close}. A shutdown therefore either finds the attempt or prevents its
      * start.
      */
-    synchronized boolean start(ClaimedTask claimed, Attempt attempt) {
+    synchronized boolean start(List<ClaimedTask> members, Attempt attempt) {
         if (!closed) {
-            claimed.setAttempt(attempt);
-            claimed.moveTo(ClaimState.RUNNING);
+            for (ClaimedTask member : members) {
+                member.setAttempt(attempt, members);
+                member.moveTo(ClaimState.RUNNING);
+            }
         }
         return !closed;
     }
@@ -212,9 +234,13 @@ public final class ClaimedTasks {
         boolean hadSlot = claimed.state().hasSlot();
         claimed.moveTo(ClaimState.FINISHING);
         waiting.remove(claimed);
-        finishing.add(claimed);
-        if (hadSlot) {
-            slotsOf(claimed.task().name()).release(claimed.task().name());
+        if (!hadSlot) {
+            finishing.add(claimed);
+        } else {
+            if (claimed.run().finishMember()) {
+                finishing.add(claimed);
+                slotsOf(claimed.task().name()).release(claimed.task().name());
+            }
             if (claimed.task().retry().onNodeLoss() != NodeLoss.FAIL) {
                 lastFinished.add(claimed);
             }
@@ -241,7 +267,9 @@ public final class ClaimedTasks {
         Set<String> barred = new HashSet<>();
         for (ClaimedTask claimed : overdue) {
             String id = claimed.record().id();
-            if (2 * kept.merge(id, 1, Integer::sum) >= slotCount(claimed.task().name())) {
+            // Any member of a joined run may be the cause.
+            if (claimed.joined().size() == 1
+                    && 2 * kept.merge(id, 1, Integer::sum) >= slotCount(claimed.task().name())) {
                 barred.add(id);
             }
         }
@@ -438,7 +466,11 @@ public final class ClaimedTasks {
     }
 
     private Stream<ClaimedTask> withSlot() {
-        return Stream.concat(tasks.stream().filter(claimed -> claimed.state().hasSlot()), overdue.stream());
+        Stream<ClaimedTask> oneForEachRun = tasks.stream()
+                .filter(claimed -> claimed.state().hasSlot())
+                .map(claimed -> claimed.run().members().getFirst())
+                .distinct();
+        return Stream.concat(oneForEachRun, overdue.stream());
     }
 
     private static int count(Collection<ClaimedTask> among, String name) {

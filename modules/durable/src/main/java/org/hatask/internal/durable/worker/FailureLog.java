@@ -60,6 +60,14 @@ public final class FailureLog {
         claimed.logContext().run(() -> write(Level.WARN, line, thrown));
     }
 
+    /** Logs the end of a joined run, whose cause may not occur again when its tasks run alone. */
+    static void logJoined(ClaimedTask first, @Nullable Throwable thrown, RetryLog retryLog) {
+        String line = "A run of " + first.joined().size() + " joined tasks " + first.task() + ", the first of which is "
+                + first.record().id() + ", " + (thrown == null ? "timed out" : "failed")
+                + ". The run counts as interrupted, and each task now runs alone";
+        first.logContext().run(() -> retryLog.warn(log, line, first.task().name(), thrown));
+    }
+
     static void logUnstored(ClaimedTask claimed, Throwable thrown) {
         String line = "Task " + claimed + " failed, and its exception could not be stored";
         claimed.logContext().run(() -> write(Level.ERROR, line, thrown));

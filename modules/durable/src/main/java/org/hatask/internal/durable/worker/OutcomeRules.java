@@ -148,6 +148,32 @@ final class OutcomeRules {
         };
     }
 
+    /** Returns the final change of each member of a joined {@link Run}. Only a success or a refusal is also the outcome of the members. */
+    UnaryOperator<TaskRecord> joinedTransition(
+            ClaimedTask first, @Nullable Outcome outcome, @Nullable Throwable error) {
+        if (outcome instanceof Outcome.Succeeded
+                || (outcome instanceof Outcome.Refused refused && refused.refusal() != Refusal.BAD_ARGUMENTS)) {
+            return finalTransition(first, outcome, error);
+        }
+        String reason = "The run of " + first.joined().size() + " joined tasks " + describeEnd(outcome)
+                + ", so each task runs alone.";
+        return record -> record.cancelRequested()
+                ? Transitions.markCancelled(record, clock.instant())
+                : Transitions.markInterrupted(record, clock.instant(), reason);
+    }
+
+    /** Omits the message of an exception, which may contain the data of another task. */
+    private static String describeEnd(@Nullable Outcome outcome) {
+        return switch (outcome) {
+            case Outcome.Failed failed -> "threw a " + failed.error().getClass().getName();
+            case Outcome.Unknown unknown -> unknown.timedOut() ? "timed out" : "was interrupted";
+            case Outcome.Snoozed _ -> "snoozed";
+            case Outcome.Cancelled _ -> "had a cancelled task";
+            case Outcome.Refused _ -> "had unreadable arguments";
+            case null, default -> "failed";
+        };
+    }
+
     /** The request for the cancellation is missing only if the store has lost it. */
     private UnaryOperator<TaskRecord> cancelTransition(ClaimedTask claimed, Outcome.Cancelled cancelled) {
         UnaryOperator<TaskRecord> withoutRequest = claimed.hasCommittedBeforeResult()

@@ -33,8 +33,8 @@ class ClaimedTasksTest {
 
     private final TaskDefinition mail = Tasks.of(Jobs.class, "mail");
     private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, name -> null, Map.of(), id -> false);
-    private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
-    private final ClaimedTask second = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
+    private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of(), null);
+    private final ClaimedTask second = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of(), null);
 
     @BeforeEach
     void claimTwoTasksForOneSlot() {
@@ -60,7 +60,7 @@ class ClaimedTasksTest {
     void ownSlotsAreExactAndLeaveTheSharedSlotsFree() {
         ClaimedTasks node = new ClaimedTasks(4, name -> true, name -> null, Map.of("mail", 20), id -> false);
         for (int i = 0; i < 20; i++) {
-            node.add(List.of(new ClaimedTask("w.1", mail, mock(), 0, 0, List.of())));
+            node.add(List.of(new ClaimedTask("w.1", mail, mock(), 0, 0, List.of(), null)));
             assertThat(node.assignSlot()).isNotNull();
         }
 
@@ -117,7 +117,7 @@ class ClaimedTasksTest {
 
     @Test
     void aFreeSlotGoesToTheHighestRank() {
-        ClaimedTask urgent = new ClaimedTask("w.1", mail, mock(), 0, 1, List.of());
+        ClaimedTask urgent = new ClaimedTask("w.1", mail, mock(), 0, 1, List.of(), null);
         tasks.add(List.of(urgent));
 
         tasks.finish(first);
@@ -141,7 +141,7 @@ class ClaimedTasksTest {
             for (TaskRecord task : stored) {
                 if (task.isWaiting() && task.nodeDeaths() <= node.maxNodeDeaths()) {
                     TaskRecord claimed = task.claimedBy(new Lease("w.1", "n1"), now, 0, NodeLoss.RERUN);
-                    running.add(new ClaimedTask("w.1", mail, claimed, 0, 0, List.of()));
+                    running.add(new ClaimedTask("w.1", mail, claimed, 0, 0, List.of(), null));
                     assertThat(node.add(running.subList(running.size() - 1, running.size())))
                             .isEmpty();
                 }
@@ -169,7 +169,7 @@ class ClaimedTasksTest {
     private ClaimedTask afterDeaths(int deaths) {
         TaskRecord record = mock();
         when(record.nodeDeaths()).thenReturn(deaths);
-        return new ClaimedTask("w.1", mail, record, 0, 0, List.of());
+        return new ClaimedTask("w.1", mail, record, 0, 0, List.of(), null);
     }
 
     @ParameterizedTest
@@ -210,7 +210,7 @@ class ClaimedTasksTest {
 
     @Test
     void anAttemptWhoseOutcomeWasNotWrittenIsRememberedUntilItIsReconciled() {
-        tasks.start(first, mock());
+        tasks.start(List.of(first), mock());
         tasks.finish(first);
         tasks.remove(first, false);
 
@@ -223,7 +223,7 @@ class ClaimedTasksTest {
     @Test
     void closingPreventsStartsAndEndsWithTheLastChange() {
         assertThat(tasks.close()).containsExactly(second);
-        assertThat(tasks.start(first, mock())).isFalse();
+        assertThat(tasks.start(List.of(first), mock())).isFalse();
 
         tasks.remove(second, true);
         tasks.finish(first);

@@ -31,7 +31,7 @@ public final class EngineInternals {
     public static TaskRecord writeAsWorker(TaskStore store, TaskRecord running, UnaryOperator<TaskRecord> change)
             throws Exception {
         ClaimedTask claimed =
-                new ClaimedTask(running.lease().worker(), mock(TaskDefinition.class), running, 0, 0, List.of());
+                new ClaimedTask(running.lease().worker(), mock(TaskDefinition.class), running, 0, 0, List.of(), null);
         try (ChangeWriter writer = new ChangeWriter(writer(store), () -> false, "ha-durable-writer")) {
             assertThat(writer.change(claimed, change::apply).get(30, TimeUnit.SECONDS))
                     .isEqualTo(ChangeWriter.WriteResult.WRITTEN);

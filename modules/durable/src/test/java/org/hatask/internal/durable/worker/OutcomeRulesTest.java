@@ -390,7 +390,7 @@ class OutcomeRulesTest {
     }
 
     private static ClaimedTask claimed(TaskDefinition task, TaskRecord running) {
-        return new ClaimedTask(LEASE.worker(), task, running, 0, 0, List.of());
+        return new ClaimedTask(LEASE.worker(), task, running, 0, 0, List.of(), null);
     }
 
     private static TaskRecord failedOn(String... nodes) {

@@ -70,7 +70,7 @@ class ScheduleBurstTest {
     }
 
     private ClaimedTask claim(String id) {
-        ClaimedTask run = new ClaimedTask("w.1", MAIL, start(id), 0, 0, List.of());
+        ClaimedTask run = new ClaimedTask("w.1", MAIL, start(id), 0, 0, List.of(), null);
         claimed.add(run);
         return run;
     }
@@ -108,7 +108,7 @@ class ScheduleBurstTest {
         TaskRecord later = start("c3");
         scheduleAtStart(first.get(0));
         List.of("c1", "c2", "c3").forEach(id -> node.schedules.pause("mail", id, true));
-        claimed.add(new ClaimedTask("w.1", MAIL, later, 0, 0, List.of()));
+        claimed.add(new ClaimedTask("w.1", MAIL, later, 0, 0, List.of(), null));
         nanos += Duration.ofMillis(200).toNanos();
 
         assertThat(scheduleAtStart(claimed.get(2)).paused()).isTrue();

@@ -70,7 +70,7 @@ class ChangeWriterTest {
         TaskRecord pending = kept(id);
         TaskRecord leased = pending.claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN);
         assertThat(TestWrites.write(store, leased)).isTrue();
-        return new ClaimedTask(WORKER, Mockito.mock(TaskDefinition.class), kept(id), 0, 0, List.of());
+        return new ClaimedTask(WORKER, Mockito.mock(TaskDefinition.class), kept(id), 0, 0, List.of(), null);
     }
 
     private TaskRecord kept(String id) {

@@ -1,0 +1,51 @@
+package org.hatask.internal.durable.claim;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+import org.hatask.internal.durable.worker.ClaimedTask;
+import org.hatask.internal.durable.worker.JoinKey;
+
+/**
+ * Adds tasks to a full claim until they fill the runs of a method with {@code bulk}. The first claim counts slots, as for any other name,
+ * so that priorities decide which name gets a slot. Further tasks are claimed only while the tasks do join, because those of
+ * interleaved tenants would each wait for a slot.
+ */
+final class BulkClaims {
+
+    private BulkClaims() {}
+
+    /**
+     * Claims further tasks.
+     *
+     * @param first the tasks of one name from a full claim
+     * @param claim claims at most this many tasks of that name
+     */
+    static void fillRuns(List<ClaimedTask> first, IntFunction<List<ClaimedTask>> claim) {
+        int wanted = Math.min(
+                ClaimPlanner.MAX_CLAIM_SIZE,
+                first.size() * first.getFirst().task().stored().bulk());
+        List<ClaimedTask> claimed = new ArrayList<>(first);
+        // One task does not show whether tasks join.
+        if (wanted > 1 && claimed.size() == 1 && claimed.getFirst().joinKey() != null) {
+            claimed.addAll(claim.apply(1));
+        }
+        if (wanted > claimed.size() && claimed.size() >= 2 * groups(claimed).size()) {
+            var _ = claim.apply(wanted - claimed.size());
+        }
+    }
+
+    /** Returns the groups of tasks that can join each other, in the order of their first tasks. */
+    static Collection<List<ClaimedTask>> groups(List<ClaimedTask> tasks) {
+        Map<Object, List<ClaimedTask>> groups = new LinkedHashMap<>();
+        for (ClaimedTask task : tasks) {
+            JoinKey key = task.joinKey();
+            groups.computeIfAbsent(key == null ? task : key, _ -> new ArrayList<>())
+                    .add(task);
+        }
+        return groups.values();
+    }
+}

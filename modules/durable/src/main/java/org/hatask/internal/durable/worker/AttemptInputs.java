@@ -1,0 +1,78 @@
+package org.hatask.internal.durable.worker;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.hatask.internal.attempt.CodecException;
+import org.hatask.internal.attempt.TaskCodec;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.submit.FailureSnapshot;
+import org.hatask.internal.execute.StoredContext;
+import org.hatask.internal.execute.TaskExecutor;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the context and the arguments of an attempt from the stored tasks of its {@link Run}. Thread-safe. */
+public final class AttemptInputs {
+
+    private final TaskExecutor executor;
+    private final TaskCodec codec;
+    private final TaskRegistry registry;
+    private final List<TaskFeature> features;
+
+    AttemptInputs(DurableDependencies dependencies, List<TaskFeature> features) {
+        this.executor = dependencies.executor();
+        this.codec = dependencies.codec();
+        this.registry = dependencies.registry().get();
+        this.features = features;
+    }
+
+    /** Returns null if a task that this worker has claimed must run alone. */
+    public @Nullable JoinKey joinKey(TaskDefinition task, TaskRecord record, String worker) {
+        return task.stored().bulk() > 1 && JoinKey.mayJoin(record)
+                ? new JoinKey(record, worker, context(task, record).values())
+                : null;
+    }
+
+    /** A method with {@code bulk} gets no user and no MDC even for one task, so that it behaves the same under load. */
+    StoredContext context(TaskDefinition task, TaskRecord record) {
+        StoredContext stored = StoredContext.parse(record.context());
+        return task.stored().bulk() == 0
+                ? stored
+                : new StoredContext(executor.callerContext().registeredValues(stored.values()), stored.trace());
+    }
+
+    /** Deserializes the arguments. A method with {@code bulk} gets the items of all tasks in a new list. */
+    public @Nullable Object[] arguments(TaskDefinition task, List<TaskRecord> records) {
+        executor.checkContext(task, context(task, records.getFirst()).values());
+        if (task.stored().bulk() == 0) {
+            return arguments(task, records.getFirst());
+        }
+        List<@Nullable Object> items = new ArrayList<>();
+        for (TaskRecord record : records) {
+            @Nullable Object[] own = arguments(task, record);
+            if (own[0] instanceof List<?> list) {
+                items.addAll(list);
+            } else if (records.size() == 1) {
+                return own;
+            } else {
+                throw new CodecException("Task " + record + " cannot join other tasks, because its list is null", null);
+            }
+        }
+        return new Object[] {items};
+    }
+
+    private @Nullable Object[] arguments(TaskDefinition task, TaskRecord record) {
+        for (TaskFeature feature : features) {
+            Optional<Object[]> arguments = feature.readArguments(task, record);
+            if (arguments.isPresent()) {
+                return arguments.get();
+            }
+        }
+        String json = record.arguments();
+        return record.failureOf() != null
+                ? new Object[] {FailureSnapshot.read(json, registry, codec)}
+                : codec.readStoredArguments(task, json);
+    }
+}
