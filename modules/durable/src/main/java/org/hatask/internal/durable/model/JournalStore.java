@@ -111,6 +111,9 @@ public interface JournalStore {
         /** Makes the database server end each statement after this time, where the server would not notice a closed socket. */
         void limitStatements(Duration timeout);
 
+        /** Rolls back the work so far. Any thread may call this method before the {@linkplain #onCompletion completion}. */
+        void rollBack();
+
         /**
          * Begins the transaction with a marker for each task, if the database could end the transaction unseen. Returns false if it has
          * written none. If a marker outlives its attempt, the store {@linkplain Transitions#failAfterUnseenCommit fails the task}.

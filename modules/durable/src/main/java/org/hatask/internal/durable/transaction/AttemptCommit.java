@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the checkpoints and the success that an attempt records in one transaction. They are written just before the commit, so that
- * the row of the task is locked only briefly. The thread of the transaction owns the instance.
+ * the row of the task is locked only briefly. The thread of the transaction owns the instance; only {@link #abandon} runs
+ * on another thread.
  */
 final class AttemptCommit {
 
@@ -24,6 +25,7 @@ final class AttemptCommit {
 
     private enum State {
         OPEN,
+        ABANDONED,
         WRITTEN,
         ENDED
     }
@@ -45,7 +47,10 @@ final class AttemptCommit {
     private @Nullable Checkpoint checkpoint;
 
     private long checkpointNo;
+
+    /** Guarded by this object's monitor, so that {@link #abandon} never overlaps the commit or the release of the connection. */
     private State state = State.OPEN;
+
     private boolean hasMarker;
     private boolean futureIsPending;
     private boolean hasWrittenNothing;
@@ -115,12 +120,38 @@ final class AttemptCommit {
         returned = new Returned(call, outcome);
     }
 
-    /** Writes to the transaction just before its commit, and throws if the transaction must not commit. */
-    void write() {
+    /** Rolls the transaction back unless its commit has begun, and prevents that commit. */
+    synchronized void abandon() {
+        if (state == State.OPEN) {
+            state = State.ABANDONED;
+            transaction.rollBack();
+        }
+    }
+
+    private synchronized boolean beginWrite() {
+        if (state == State.ABANDONED) {
+            throw new TaskStoreException(
+                    "The transaction of task " + claim.record() + " was rolled back after its timeout. Stop the attempt.", null);
+        }
         if (state != State.OPEN || !transaction.reachesStore()) {
-            return;
+            return false;
         }
         state = State.WRITTEN;
+        return true;
+    }
+
+    /** Returns whether {@link #write} has begun. */
+    private synchronized boolean end() {
+        boolean written = state == State.WRITTEN;
+        state = State.ENDED;
+        return written;
+    }
+
+    /** Writes to the transaction just before its commit, and throws if the transaction must not commit. */
+    void write() {
+        if (!beginWrite()) {
+            return;
+        }
         success = returned == null ? null : attempt.toSuccess(returned.call(), returned.outcome());
         List<Change> changes = changes();
         checkpoint = success != null || changes.isEmpty() ? null : attempt.lockAndMerge(changes);
@@ -154,8 +185,7 @@ final class AttemptCommit {
 
     /** Tells the attempt what has committed. Also prevents a later write, which would follow a rollback to a savepoint. */
     void onCompletion(boolean committed) {
-        boolean written = state == State.WRITTEN;
-        state = State.ENDED;
+        boolean written = end();
         try {
             List<Change> changes = changes();
             if (committed && success != null) {

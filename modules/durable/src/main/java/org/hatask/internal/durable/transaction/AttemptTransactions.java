@@ -208,6 +208,11 @@ public final class AttemptTransactions implements TransactionHook {
         });
     }
 
+    /** Frees the locks of a method that has ignored its timeout, by a rollback of its open transactions. May block. */
+    public void abandon() {
+        commits.values().forEach(AttemptCommit::abandon);
+    }
+
     // The outcome of the attempt
 
     @Override

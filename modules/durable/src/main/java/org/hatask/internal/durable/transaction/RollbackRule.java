@@ -11,6 +11,7 @@ import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.execute.TransactionalCall;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.interceptor.RollbackRuleAttribute;
 import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
@@ -39,6 +40,11 @@ final class RollbackRule {
         } catch (CancellationException stopped) {
             afterException(call, stopped);
             throw stopped;
+        }
+        if (call.attempt().tasks() > 1
+                && TransactionAspectSupport.currentTransactionStatus().isRollbackOnly()) {
+            // All tasks would succeed without an effect, although one item may have caused the mark.
+            throw new UnexpectedRollbackException("The transaction of the joined tasks is marked as rollback-only.");
         }
         if (!(call.attempt().task().signature().async() && returned instanceof Future<?> future)) {
             return new Outcome.Succeeded(returned);

@@ -223,6 +223,9 @@ public final class AttemptRunner {
         boolean awaitsEnd = records.getFirst().isExclusive() || first.holdsLimit();
         whenComplete(withTimeout(outcome, attempt, awaitsEnd), (result, error) -> {
             keepSlotUntilDone(first, outcome);
+            if (members.size() > 1 && !outcome.isDone()) {
+                freeLocks(first, journal.transactions());
+            }
             finishAttempt(first, journal, result, error);
             startWaitingTasks();
         });
@@ -288,6 +291,17 @@ public final class AttemptRunner {
                 startWaitingTasks();
             });
         }
+    }
+
+    /** The members of a hanging run start again alone, and would time out while they wait for the locks of their own items. */
+    private static void freeLocks(ClaimedTask first, AttemptTransactions transactions) {
+        Thread.ofPlatform().name("ha-durable-rollback").daemon().start(() -> {
+            try {
+                transactions.abandon();
+            } catch (RuntimeException e) {
+                log.warn("The transaction of the hanging task {} could not be rolled back: {}", first, e.getMessage());
+            }
+        });
     }
 
     /**

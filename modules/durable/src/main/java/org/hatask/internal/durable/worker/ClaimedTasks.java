@@ -204,7 +204,7 @@ public final class ClaimedTasks {
             return List.of(first);
         }
         Stream<ClaimedTask> others = waiting.stream()
-                .filter(other -> other != first && key.equals(other.joinKey()) && mayRunBesideOthers(other));
+                .filter(other -> other != first && key.equals(other.joinKey()));
         return Stream.concat(Stream.of(first), others)
                 .limit(first.task().stored().bulk())
                 .toList();

@@ -1,6 +1,7 @@
 package org.hatask.internal.durable.worker;
 
 import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.OnFailure;
 
@@ -19,12 +20,15 @@ public record JoinKey(
 
     /**
      * Returns whether a claimed task may join others. A crash must not count against tasks that only shared a run with its cause, so the
-     * attempt must be excused. A claim excuses no rerun, so a task runs alone after an interruption or a loss.
+     * attempt must be excused. A claim excuses no rerun, so a task runs alone after an interruption or a loss. A task that has hung or was
+     * in a counted crash would delay the others for too long.
      */
     static boolean mayJoin(TaskRecord task) {
         TaskAttempt attempt = task.lastAttempt();
         return attempt != null
                 && attempt.excused()
+                && task.nodeDeaths() == 0
+                && (task.failure() == null || task.failure().kind() != TaskFailure.Kind.TIMED_OUT)
                 && task.rerunsOnNodeLoss()
                 && task.flow().key() == null
                 && !task.flow().ordered()

@@ -66,6 +66,15 @@ public record JdbcTaskTransaction(
     }
 
     @Override
+    public void rollBack() {
+        try {
+            transaction.holder().getConnection().rollback();
+        } catch (SQLException e) {
+            throw connections.translateForApplication(e);
+        }
+    }
+
+    @Override
     public void onCompletion(Consumer<Boolean> action) {
         transaction.onCompletion(action);
     }
