@@ -33,6 +33,7 @@ import org.hatask.internal.durable.worker.OutcomeRules.StopReason;
 import org.hatask.internal.execute.RetryLog;
 import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.supervision.Timeouts;
@@ -295,13 +296,14 @@ public final class AttemptRunner {
 
     /** The members of a hanging run start again alone, and would time out while they wait for the locks of their own items. */
     private static void freeLocks(ClaimedTask first, AttemptTransactions transactions) {
-        Thread.ofPlatform().name("ha-durable-rollback").daemon().start(() -> {
+        Runnable rollBack = () -> {
             try {
                 transactions.abandon();
             } catch (RuntimeException e) {
                 log.warn("The transaction of the hanging task {} could not be rolled back: {}", first, e.getMessage());
             }
-        });
+        };
+        EngineThreads.create("ha-durable-rollback", rollBack).start();
     }
 
     /**
