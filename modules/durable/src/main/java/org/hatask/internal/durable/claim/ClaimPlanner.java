@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.health.Verdict;
 
 /**
@@ -59,6 +60,9 @@ final class ClaimPlanner {
     /** The number of claims that have returned tasks. */
     private long successfulClaims;
 
+    /** The most tasks that the next claim requests. The store would lock and measure further large tasks in vain. */
+    private int maxSize = MAX_CLAIM_SIZE;
+
     /**
      * Returns the next claim; empty if the selection has no capacity.
      *
@@ -73,16 +77,20 @@ final class ClaimPlanner {
         if (selection == Selection.LARGEST && !capacity.values().removeIf(count -> count < largest)) {
             return Optional.empty();
         }
-        int atMost = Math.min(Collections.min(capacity.values()), Math.min(MAX_CLAIM_SIZE, ceiling));
+        int atMost = Math.min(Collections.min(capacity.values()), Math.min(maxSize, ceiling));
         boolean prefetches =
                 demands.stream().anyMatch(demand -> capacity.containsKey(demand.name()) && demand.freeSlots() < atMost);
         boolean overdueFirst = successfulClaims % (CLAIMS_BY_PRIORITY + 1) == CLAIMS_BY_PRIORITY;
         return Optional.of(new Plan(capacity.keySet(), atMost, prefetches, overdueFirst));
     }
 
-    /** Records how many tasks a claim has returned. */
-    void onClaimed(int tasks) {
-        successfulClaims += tasks > 0 ? 1 : 0;
+    /** Records how many tasks a claim has returned, and their {@linkplain ClaimRequest#payloadLength length}. */
+    void onClaimed(int tasks, long payloadLength) {
+        if (tasks > 0) {
+            successfulClaims++;
+            long fitting = (long) ClaimRequest.MAX_BYTES * tasks / Math.max(1, payloadLength);
+            maxSize = Math.clamp(fitting + 1, 1, MAX_CLAIM_SIZE);
+        }
     }
 
     /** Returns the capacity of each name that has any. */

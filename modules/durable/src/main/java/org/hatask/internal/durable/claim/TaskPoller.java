@@ -214,16 +214,16 @@ final class TaskPoller {
 
         private boolean claim(Selection selection) {
             claimedTasks.forgetSlowTasks(nanoTime.getAsLong());
-            Optional<Plan> planned = planner.plan(demands(), selection, claimedTasks.finishingCapacity());
+            Optional<Plan> planned = planner.plan(demands(), selection, claimedTasks.claimCapacity());
             if (planned.isEmpty()) {
                 return false;
             }
             Plan plan = planned.get();
             ClaimRequest request = request(plan);
             List<TaskRecord> records = store.claim(request, pacer::retrySoon);
-            planner.onClaimed(records.size());
+            planner.onClaimed(records.size(), ClaimRequest.payloadLength(records));
             records.forEach(record -> shortlist.onChanged(record.task()));
-            boolean isFull = records.size() == plan.atMost();
+            boolean isFull = request.isFilledBy(records);
             List<ClaimedTask> claimed = new ArrayList<>(toClaimed(records, request));
             try {
                 if (isFull) {
@@ -336,7 +336,7 @@ final class TaskPoller {
         }
         Set<String> found = records.stream().map(TaskRecord::task).collect(Collectors.toSet());
         pacer.resume(found);
-        if (idle.removeAll(found) && records.size() == request.atMost()) {
+        if (idle.removeAll(found) && request.isFilledBy(records)) {
             return List.of(); // The other names may only have missed their turn.
         }
         idle.forEach(pacer::pause);

@@ -39,6 +39,12 @@ public record ClaimRequest(
         @Nullable Instant overdueBefore,
         int maxNodeDeaths) {
 
+    /** A claim takes no further task once the stored values of its tasks have about this size. */
+    public static final int MAX_BYTES = 2 << 20;
+
+    /** An upper bound, with a margin, for the growth of a text by UTF-8, escapes and encryption. */
+    private static final int MAX_BYTES_PER_CHARACTER = 8;
+
     public ClaimRequest {
         tasks = Map.copyOf(tasks);
         barredIds = Set.copyOf(barredIds);
@@ -84,6 +90,16 @@ public record ClaimRequest(
         wanted.keySet().retainAll(names);
         return new ClaimRequest(
                 holder, wanted, barredIds, count, inAdvance, limitsOf(names), overdueBefore, maxNodeDeaths);
+    }
+
+    /** Returns whether a claim of these tasks may have stopped at {@link #atMost} or at {@link #MAX_BYTES}, so that more may be due. */
+    public boolean isFilledBy(List<TaskRecord> claimed) {
+        return claimed.size() >= atMost || payloadLength(claimed) >= MAX_BYTES / MAX_BYTES_PER_CHARACTER;
+    }
+
+    /** Returns the sum of {@link TaskRecord#payloadLength}. */
+    public static long payloadLength(List<TaskRecord> tasks) {
+        return tasks.stream().mapToLong(TaskRecord::payloadLength).sum();
     }
 
     public boolean isOverdue(Instant dueAt) {

@@ -170,6 +170,12 @@ public record TaskRecord(
         return draft.toRecord();
     }
 
+    /** Returns the number of characters in the values that can make a waiting task large. */
+    public long payloadLength() {
+        String error = failure == null ? null : failure.error();
+        return (long) arguments.length() + context.length() + (error == null ? 0 : error.length());
+    }
+
     /** Returns whether the task follows the children of a batch. */
     public boolean isThenTask() {
         return batch != null && batch.index() == null;

@@ -149,7 +149,8 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Claims tasks for a worker, in the {@linkplain ClaimRequest#order order of the request}. A task qualifies if it
      * {@linkplain TaskRecord#isDue is due}, its name is not paused and the request lists its name. The store
-     * replaces each task atomically with {@link ClaimRequest#claim}.
+     * replaces each task atomically with {@link ClaimRequest#claim}. It stops early if the tasks are large, see {@link
+     * ClaimRequest#isFilledBy}.
      *
      * @return the claimed tasks; empty if the worker is not registered
      */

@@ -183,9 +183,9 @@ public final class ClaimedTask implements Claim {
         startNanos = nowNanos;
     }
 
-    /** Returns the time since the task got its slot. */
-    Duration sinceStart(long nowNanos) {
-        return Duration.ofNanos(nowNanos - startNanos);
+    /** Returns when the task got its slot. */
+    long startNanos() {
+        return startNanos;
     }
 
     public ClaimState state() {

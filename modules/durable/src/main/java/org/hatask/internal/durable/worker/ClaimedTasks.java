@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import org.hatask.NodeLoss;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.definition.NodeConcurrency;
+import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.worker.ClaimedTask.ClaimState;
 import org.hatask.internal.execute.pool.FairShares;
@@ -57,6 +58,12 @@ public final class ClaimedTasks {
 
     private static final int STARTS_KEPT = 10_000;
 
+    /** Claims pause while the tasks without a slot have this many characters. The slots bound the other tasks. */
+    private static final long MAX_PAYLOAD_WITHOUT_SLOT = 8L * ClaimRequest.MAX_BYTES;
+
+    /** Does not refer to the task, whose values may be large. */
+    private record Finished(String name, long startNanos) {}
+
     private record Start(String taskId, Instant claimedAt) {}
 
     /** The attempts that have ended last, oldest first. */
@@ -88,7 +95,7 @@ public final class ClaimedTasks {
     private final Set<ClaimedTask> overdue = new HashSet<>();
 
     /** The tasks that have finished last and may run again, in that order. */
-    private final Deque<ClaimedTask> lastFinished = new ArrayDeque<>();
+    private final Deque<Finished> lastFinished = new ArrayDeque<>();
 
     private CompletableFuture<Void> whenEmpty = CompletableFuture.completedFuture(null);
     private boolean closed;
@@ -242,7 +249,7 @@ public final class ClaimedTasks {
                 slotsOf(claimed.task().name()).release(claimed.task().name());
             }
             if (claimed.task().retry().onNodeLoss() != NodeLoss.FAIL) {
-                lastFinished.add(claimed);
+                lastFinished.add(new Finished(claimed.task().name(), claimed.startNanos()));
             }
             if (lastFinished.size() > MAX_PREFETCH) {
                 lastFinished.remove();
@@ -382,6 +389,14 @@ public final class ClaimedTasks {
         return maxFinishing + lastFinished.size() - finishing.size();
     }
 
+    /** Returns how many more tasks a claim may take, whatever their names. */
+    public synchronized int claimCapacity() {
+        long payload = Stream.concat(waiting.stream(), finishing.stream())
+                .mapToLong(claimed -> claimed.record().payloadLength())
+                .sum();
+        return payload < MAX_PAYLOAD_WITHOUT_SLOT ? finishingCapacity() : 0;
+    }
+
     /** Returns whether so few tasks of this name wait that the poller should claim more. */
     public synchronized boolean needsMore(String name) {
         return count(waiting, name) <= concurrency / 2 && finishingCapacity() > 0;
@@ -395,7 +410,10 @@ public final class ClaimedTasks {
         if (!needsMore(name)) {
             return 0;
         }
-        int recent = count(lastFinished, name);
+        int recent = 0;
+        for (Finished finished : lastFinished) {
+            recent += finished.name().equals(name) ? 1 : 0;
+        }
         return recent < Math.max(MIN_PREFETCH, startableCount(name)) ? 0 : recent;
     }
 
@@ -408,7 +426,7 @@ public final class ClaimedTasks {
             return 0;
         }
         Map<String, Integer> recent = new HashMap<>();
-        lastFinished.forEach(claimed -> recent.merge(claimed.task().name(), 1, Integer::sum));
+        lastFinished.forEach(finished -> recent.merge(finished.name(), 1, Integer::sum));
         recent.keySet().removeAll(ownSlots.keySet());
         int total = recent.values().stream()
                 .mapToInt(count -> Math.min(count, concurrency))
@@ -438,7 +456,7 @@ public final class ClaimedTasks {
 
     /** Stops counting the finished tasks that have started too long ago. */
     public synchronized void forgetSlowTasks(long nowNanos) {
-        lastFinished.removeIf(claimed -> claimed.sinceStart(nowNanos).compareTo(PREFETCH_WINDOW) > 0);
+        lastFinished.removeIf(finished -> nowNanos - finished.startNanos() > PREFETCH_WINDOW.toNanos());
     }
 
     /** Returns for how many more tasks of this name there is a slot. */

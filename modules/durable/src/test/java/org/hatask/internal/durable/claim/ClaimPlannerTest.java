@@ -66,9 +66,18 @@ class ClaimPlannerTest {
         assertThat(overdueFirst).containsExactly(false, false, false, false, false, true, true, false);
     }
 
+    @Test
+    void aClaimRequestsOnlyAsManyTasksOfTheLastSizeAsTheStoreReturns() {
+        planner.onClaimed(2, 1_800_000);
+        assertThat(describe("a 500 0", Selection.ALL, CEILING)).isEqualTo("[a] 3");
+
+        planner.onClaimed(3, 300);
+        assertThat(describe("a 500 0", Selection.ALL, CEILING)).isEqualTo("[a] 100");
+    }
+
     private Plan claim(String demands, int tasks) {
         Plan plan = planner.plan(parse(demands), Selection.ALL, CEILING).orElseThrow();
-        planner.onClaimed(tasks);
+        planner.onClaimed(tasks, 0);
         return plan;
     }
 

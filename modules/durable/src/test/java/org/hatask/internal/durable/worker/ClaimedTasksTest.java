@@ -77,6 +77,20 @@ class ClaimedTasksTest {
         assertThat(tasks.all()).containsExactly(first, second);
     }
 
+    @Test
+    void claimsPauseWhileLargeTasksWaitForASlotOrForTheirLastChange() {
+        ClaimedTask large = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
+        when(large.record().payloadLength()).thenReturn(20_000_000L);
+        tasks.add(List.of(large));
+        assertThat(tasks.claimCapacity()).isZero();
+
+        tasks.finish(large);
+        assertThat(tasks.claimCapacity()).isZero();
+
+        tasks.remove(large, true);
+        assertThat(tasks.claimCapacity()).isPositive();
+    }
+
     private ClaimedTasks afterFinishing(int count, int slots) {
         ClaimedTasks node = new ClaimedTasks(slots, name -> false, name -> null, Map.of(), id -> false);
         for (int i = 0; i < count; i++) {

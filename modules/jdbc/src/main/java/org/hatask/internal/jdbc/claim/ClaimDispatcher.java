@@ -107,7 +107,7 @@ public final class ClaimDispatcher {
         Instant now = clock.get();
         OpenQueues open = connections.runAutoCommit(session -> openQueues(session, request, now));
         List<Part> waiting = new ArrayList<>(divide(request, open.dueTimes()));
-        while (claimed.size() < request.atMost()
+        while (!request.isFilledBy(claimed)
                 && !waiting.isEmpty()
                 && waiting.get(0).rank() >= lowestRank) {
             List<Part> parts = nextParts(waiting, open, request.atMost() - claimed.size());

@@ -122,7 +122,7 @@ public final class ClaimPositions {
     private synchronized void move(ClaimRequest request, Instant now, List<TaskRecord> claimed) {
         // A claim takes the oldest tasks of the highest priorities,
         // so no older task is left in the queues that the claim has reached.
-        boolean full = claimed.size() == request.atMost();
+        boolean full = request.isFilledBy(claimed);
         long reached =
                 full ? claimed.stream().mapToLong(ClaimPositions::dueAt).min().orElseThrow() : now.toEpochMilli();
         int lowest = full

@@ -70,6 +70,7 @@ final class ControlledClaim {
 
     private final boolean needsTurns;
     private final Set<String> takenIds = new HashSet<>();
+    private final ClaimBudget budget = new ClaimBudget();
 
     /** The lanes that are due, but have no task for this claim. */
     private final Set<Lane.Id> exhausted = new HashSet<>();
@@ -133,7 +134,7 @@ final class ControlledClaim {
     }
 
     private int stillWanted() {
-        return request.atMost() - laneTasks.claimed().tasks().size();
+        return budget.hasRoom() ? request.atMost() - laneTasks.claimed().tasks().size() : 0;
     }
 
     /** Holds what a pass has read about one lane. */
@@ -403,7 +404,7 @@ final class ControlledClaim {
         private boolean serve() {
             PriorityQueue<Visit> waiting = new PriorityQueue<>(order);
             waiting.addAll(visits);
-            while (taken.size() < wanted && !waiting.isEmpty()) {
+            while (taken.size() < wanted && budget.hasRoom() && !waiting.isEmpty()) {
                 Visit visit = waiting.remove();
                 String task = visit.queue.task();
                 if (usage.available(visit.queue) == 0 || usage.isFull(task, visit.key())) {
@@ -438,6 +439,7 @@ final class ControlledClaim {
             visit.tasks.removeIf(task -> task.id().equals(id));
             taken.add(id);
             takenIds.add(id);
+            budget.add(laneTasks.bytes(id));
             usage.addStart(visit.queue.task(), visit.key());
             if (visit.isOrdered() && !visit.staysFirst) {
                 advanced.add(visit.lane.id());

@@ -70,15 +70,21 @@ public final class JdbcClaim {
 
     /**
      * Locks the candidates that are still due and were not claimed since they were read, provided that the worker is still registered.
+     * Omits large values, because their rows may not fit into the budget.
      */
-    private static final Sql LOCK_UNCHANGED =
-            new Sql(d -> """
-            SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey}
+    private static final Sql LOCK_UNCHANGED = new Sql(d -> """
+            SELECT %s, worker_id, running_attempt, %s AS bytes FROM {tasks} {primaryKey}
             WHERE id IN (:ids) AND CONCAT(id, '/', claim_no) IN (:candidates)
               AND %s
               AND {workerMayClaim}
             ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
-            """.formatted(d.filter("{waiting} AND due_at <= {now} AND NOT {outdated}")));
+            """.formatted(
+                    ClaimBudget.SMALL_VALUES,
+                    ClaimBudget.ROW_BYTES,
+                    d.filter("{waiting} AND due_at <= {now} AND NOT {outdated}")));
+
+    static final String READ_LOCKED =
+            "SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey} WHERE id IN (:ids)";
 
     private static final List<Column> CLAIM_COLUMNS = Stream.of(
                     "state", "claim_no", "worker_id", "last_node_id", "running_attempt")
@@ -206,9 +212,10 @@ public final class JdbcClaim {
 
     TaskRows claimInSeveralStatements(SqlSession session) throws SQLException {
         TaskRows locked = newRows(session);
+        ClaimBudget budget = new ClaimBudget();
         for (List<QueueRange> ofRank : rangesByRank(DueQueues.find(session, request))) {
             for (List<QueueRange> ranges : Chunks.of(ofRank, RANGES_PER_STATEMENT)) {
-                lockInWindows(session, ranges, locked);
+                lockInWindows(session, ranges, locked, budget);
             }
         }
 
@@ -233,11 +240,12 @@ public final class JdbcClaim {
                 .values();
     }
 
-    private void lockInWindows(SqlSession session, List<QueueRange> ranges, TaskRows locked) throws SQLException {
+    private void lockInWindows(SqlSession session, List<QueueRange> ranges, TaskRows locked, ClaimBudget budget)
+            throws SQLException {
         List<QueueRange> remaining = new ArrayList<>(ranges);
         Set<String> tried = new HashSet<>();
         for (QueueWindow window : QueueWindow.values()) {
-            if (remaining.isEmpty() || stillNeeded(locked) == 0) {
+            if (remaining.isEmpty() || stillNeeded(locked, budget) == 0) {
                 break;
             }
             List<ClaimCandidate> found = candidates(session, remaining, window);
@@ -245,7 +253,7 @@ public final class JdbcClaim {
                     .filter(task -> task.claimable() && tried.add(task.id()))
                     .sorted(Comparator.comparing(ClaimCandidate::dueAt))
                     .toList();
-            lock(untried, locked);
+            lock(session, untried, locked, budget);
             Map<QueueRange, Long> sizes =
                     found.stream().collect(Collectors.groupingBy(ClaimCandidate::range, Collectors.counting()));
             // A range that did not fill this window has no further tasks.
@@ -253,8 +261,8 @@ public final class JdbcClaim {
         }
     }
 
-    private int stillNeeded(TaskRows locked) {
-        return request.atMost() - locked.tasks().size();
+    private int stillNeeded(TaskRows locked, ClaimBudget budget) {
+        return budget.hasRoom() ? request.atMost() - locked.tasks().size() : 0;
     }
 
     private List<ClaimCandidate> candidates(SqlSession session, List<QueueRange> from, QueueWindow window)
@@ -284,19 +292,53 @@ public final class JdbcClaim {
     }
 
     /** Locks the first candidates. The batch size doubles, so that many locked rows cost few statements. */
-    private void lock(List<ClaimCandidate> candidates, TaskRows locked) throws SQLException {
+    private void lock(SqlSession session, List<ClaimCandidate> candidates, TaskRows locked, ClaimBudget budget)
+            throws SQLException {
         int from = 0;
-        for (int size = stillNeeded(locked); from < candidates.size() && stillNeeded(locked) > 0; size *= 2) {
+        for (int size = stillNeeded(locked, budget);
+                from < candidates.size() && stillNeeded(locked, budget) > 0;
+                size *= 2) {
             int to = Math.min(candidates.size(), from + Math.min(size, SqlSession.MAX_LIST));
-            List<ClaimCandidate> part = candidates.subList(from, to);
-            List<String> ids = part.stream().map(ClaimCandidate::id).toList();
-            List<String> asRead =
-                    part.stream().map(task -> task.id() + "/" + task.claimNo()).toList();
-            String worker = request.holder().worker();
-            locked.select(
-                    LOCK_UNCHANGED.in(connections),
-                    Map.of("ids", ids, "candidates", asRead, "worker", worker, "atMost", stillNeeded(locked)));
+            lockBatch(session, candidates.subList(from, to), locked, budget);
             from = to;
+        }
+    }
+
+    /** Locks candidates, and adds the first ones that the budget allows. Only large rows need a second statement. */
+    private void lockBatch(SqlSession session, List<ClaimCandidate> batch, TaskRows locked, ClaimBudget budget)
+            throws SQLException {
+        List<String> ids = batch.stream().map(ClaimCandidate::id).toList();
+        List<String> asRead =
+                batch.stream().map(task -> task.id() + "/" + task.claimNo()).toList();
+        String worker = request.holder().worker();
+        int atMost = stillNeeded(locked, budget);
+        int share = ClaimRequest.MAX_BYTES / atMost;
+        Map<String, Long> sizes = new HashMap<>();
+        session.query(
+                LOCK_UNCHANGED.in(connections),
+                Map.of("ids", ids, "candidates", asRead, "worker", worker, "atMost", atMost, "share", share),
+                row -> {
+                    long bytes = row.getLong("bytes");
+                    sizes.put(row.getString("id"), bytes);
+                    if (bytes <= share) {
+                        locked.add(row);
+                    }
+                    return bytes;
+                });
+        List<String> large = new ArrayList<>();
+        for (String id : ids) {
+            Long bytes = budget.hasRoom() ? sizes.remove(id) : null;
+            if (bytes != null) {
+                budget.add(bytes);
+                if (bytes > share) {
+                    large.add(id);
+                }
+            }
+        }
+        // The remaining sizes are those of the rows beyond the budget.
+        locked.tasks().removeIf(task -> sizes.containsKey(task.id()));
+        if (!large.isEmpty()) {
+            locked.select(READ_LOCKED, Map.of("ids", large));
         }
     }
 }

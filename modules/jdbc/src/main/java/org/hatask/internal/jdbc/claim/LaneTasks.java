@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.TaskLimit;
@@ -57,13 +58,10 @@ final class LaneTasks {
             """.formatted(columns(":others#")));
 
     private static final String LOCK = """
-            SELECT {now} AS locked_at, %s FROM {tasks} t {primaryKey}
+            SELECT {now} AS locked_at, %s, %s AS bytes FROM {tasks} t {primaryKey}
             WHERE id IN (:ids) AND {workerMayClaim}
             FOR UPDATE SKIP LOCKED
-            """.formatted(columns(":others"));
-
-    private static final String READ =
-            "SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey} WHERE id IN (:ids)";
+            """.formatted(columns(":others"), ClaimBudget.ROW_BYTES);
 
     /**
      * A task that a claim considers.
@@ -101,6 +99,7 @@ final class LaneTasks {
     private final SqlSession session;
     private final ClaimRequest request;
     private final TaskRows claimed;
+    private final Map<String, Long> lockedBytes = new HashMap<>();
     private Instant lockedAt = Instant.EPOCH;
 
     LaneTasks(TaskStoreConnections connections, SqlSession session, ClaimRequest request) {
@@ -176,6 +175,7 @@ final class LaneTasks {
                 Map<String, ?> values = Map.of("ids", batch, "others", group.getKey());
                 locked.addAll(session.query(LOCK, JdbcClaim.parameters(request, values), row -> {
                     lockedAt = SqlTimes.require(row, "locked_at");
+                    lockedBytes.put(row.getString("id"), row.getLong("bytes"));
                     return Candidate.read(row);
                 }));
             }
@@ -189,11 +189,16 @@ final class LaneTasks {
         return lockedAt;
     }
 
+    /** Returns the stored size of a locked task. */
+    long bytes(String id) {
+        return Objects.requireNonNull(lockedBytes.get(id));
+    }
+
     /** Claims locked tasks. */
     void claim(List<String> ids, Instant now) throws SQLException {
         TaskRows rows = new TaskRows(session, connections.encryptedColumns());
         for (List<String> batch : SqlSession.partition(ids)) {
-            rows.select(READ, Map.of("ids", batch));
+            rows.select(JdbcClaim.READ_LOCKED, Map.of("ids", batch));
         }
         claimed.corrupt().addAll(rows.corrupt());
         List<TaskRecord> changed = rows.tasks().stream()

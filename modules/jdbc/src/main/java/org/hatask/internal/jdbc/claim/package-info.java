@@ -16,6 +16,7 @@
  *       allow now.
  *   <li>A <em>lane</em> stands for the waiting tasks of one key in one queue. Its <em>turn</em> is the time from which a claim visits it.
  *   <li>A <em>signal</em> is a row which states that a task with a key has changed. It is unrelated to the signals between nodes.
+ *   <li>The <em>budget</em> of a claim is the number of stored bytes after which it takes no further task. See {@code ClaimBudget}.
  * </ul>
  *
  * <h2>Dividing a request</h2>

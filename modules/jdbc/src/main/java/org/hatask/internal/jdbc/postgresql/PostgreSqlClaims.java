@@ -11,6 +11,7 @@ import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.claim.ClaimBudget;
 import org.hatask.internal.jdbc.claim.ClaimPositions;
 import org.hatask.internal.jdbc.claim.ClaimStrategy;
 import org.hatask.internal.jdbc.claim.DueQueues;
@@ -71,7 +72,7 @@ final class PostgreSqlClaims implements ClaimStrategy {
             """);
 
     /**
-     * Reads the ranks and their three windows lazily, and locks only the rows that are claimed. {@code
+     * Reads the ranks and their three windows lazily, and locks no more rows than were requested. {@code
      * ctid} is the physical address of a row. The subqueries around parameters steer the planner,
      * like {@link PostgreSqlDialect#limit}.
      *
@@ -114,15 +115,22 @@ final class PostgreSqlClaims implements ClaimStrategy {
                         THEN CAST(:attempts AS text[]) ELSE CAST(:reruns AS text[]) END)[array_position(CAST(:tasks AS text[]), task)]
                 -- The array makes the inner query run once. A join might run it again and lock more rows.
                 WHERE id = ANY (ARRAY(
-                    SELECT l.id FROM unnest(ARRAY(SELECT DISTINCT rank FROM ranges ORDER BY rank DESC)) g (rank), LATERAL (%s) c,
-                        LATERAL (SELECT id FROM {tasks} t WHERE ctid = c.row_id AND CASE WHEN %s THEN TRUE ELSE FALSE END FOR UPDATE SKIP LOCKED) l
-                    LIMIT (SELECT n FROM asked)))
+                    SELECT id FROM (
+                        SELECT id, SUM(bytes) OVER (ROWS UNBOUNDED PRECEDING) - bytes AS bytes_before FROM (
+                            SELECT l.* FROM unnest(ARRAY(SELECT DISTINCT rank FROM ranges ORDER BY rank DESC)) g (rank), LATERAL (%s) c,
+                                LATERAL (SELECT id, %s AS bytes FROM {tasks} t
+                                         WHERE ctid = c.row_id AND CASE WHEN %s THEN TRUE ELSE FALSE END FOR UPDATE SKIP LOCKED) l
+                            LIMIT (SELECT n FROM asked)) locked) counted
+                    -- The rule of ClaimBudget.
+                    WHERE bytes_before < %s))
                 RETURNING {columns}, worker_id, running_attempt
                 """.formatted(
                                 JdbcClaim.OVERDUE_RANK,
                                 TaskRows.MAX_COUNTER,
                                 windowsOfRank,
-                                JdbcClaim.claimable("c.other_nodes"));
+                                ClaimBudget.ROW_BYTES,
+                                JdbcClaim.claimable("c.other_nodes"),
+                                ClaimRequest.MAX_BYTES);
     }
 
     @Override

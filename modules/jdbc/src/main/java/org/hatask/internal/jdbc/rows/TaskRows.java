@@ -80,6 +80,11 @@ public final class TaskRows {
         return this;
     }
 
+    /** Adds the current row of such a statement. */
+    public void add(ResultSet row) throws SQLException {
+        add(row, true);
+    }
+
     /** Adds the rows of a query that selects {@code {summaryColumns}, worker_id, running_attempt}. */
     public TaskRows selectSummaries(String sql, Map<String, ?> parameters) throws SQLException {
         selectStarts(sql, parameters, TaskRecord::summary);

@@ -94,6 +94,28 @@ public abstract class FlowControlConformanceTest {
         store.close();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"limit", "one key", "many keys", "order"})
+    void aClaimOfLargeTasksStopsAtItsBudgetAndLeavesTheRestToTheNextClaim(String kind) {
+        if (kind.equals("limit")) {
+            limits = List.of(new TaskLimit("erp", Set.of("plain"), 9, null, false, false));
+        } else if (kind.equals("order")) {
+            limits = List.of(ORDERED);
+        }
+        String large = "€".repeat(400_000);
+        Instant longAgo = store.now().minusSeconds(60);
+        store.submit(IntStream.range(0, 3)
+                .mapToObj(i -> switch (kind) {
+                    case "limit" -> keyed(task("plain").arguments(large).at(longAgo), null, 0);
+                    case "one key" -> keyed(task("mail").arguments(large).at(longAgo), "k", 0);
+                    default -> keyed(task("mail").arguments(large).at(longAgo), "k" + i, 0);
+                })
+                .toList());
+
+        assertThat(claim(100)).extracting(task -> task.arguments().length()).containsExactly(400_000, 400_000);
+        assertThat(claim(100)).extracting(task -> task.arguments().length()).containsExactly(400_000);
+    }
+
     // The place in the queue
 
     /** All tasks have the same due time, as the children of a batch have. */

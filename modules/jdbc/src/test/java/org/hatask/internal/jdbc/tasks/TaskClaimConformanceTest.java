@@ -568,6 +568,32 @@ abstract class TaskClaimConformanceTest extends TaskWriteConformanceTest {
                 .containsExactly(false);
     }
 
+    /** The large values compress well, and need more bytes than characters. */
+    @Test
+    void aClaimStopsAtItsBudgetOfBytesButTakesAtLeastOneTask() {
+        register("w.1");
+        Instant start = store.now().minusSeconds(60);
+        List<TaskRecord> queue = new ArrayList<>();
+        for (int length : List.of(1_000_000, 1, 400_000, 400_000, 1, 1)) {
+            queue.add(submit(task("mail")
+                    .arguments("€".repeat(length))
+                    .at(start.plusSeconds(queue.size()))
+                    .build(store)));
+        }
+        ClaimRequest request = request("w.1", ALL, 100);
+
+        for (List<TaskRecord> expected : List.of(queue.subList(0, 1), queue.subList(1, 4), queue.subList(4, 6))) {
+            List<TaskRecord> claimed = store.claim(request);
+
+            assertThat(claimed)
+                    .extracting(task -> task.id() + " " + task.arguments().length())
+                    .containsExactlyElementsOf(expected.stream()
+                            .map(task -> task.id() + " " + task.arguments().length())
+                            .toList());
+            assertThat(request.isFilledBy(claimed)).isEqualTo(!expected.contains(queue.getLast()));
+        }
+    }
+
     @Test
     void theLossOfAClaimInAdvanceCountsAsANodeDeathOnlyForARerun() {
         register("w.1");
