@@ -25,8 +25,10 @@ final class BulkClaims {
      * @param claim claims at most this many tasks of that name
      */
     static void fillRuns(List<ClaimedTask> first, IntFunction<List<ClaimedTask>> claim) {
+        long payloadLength =
+                first.stream().mapToLong(task -> task.record().payloadLength()).sum();
         int wanted = Math.min(
-                ClaimPlanner.MAX_CLAIM_SIZE,
+                ClaimPlanner.maxSizeFor(payloadLength / first.size()),
                 first.size() * first.getFirst().task().stored().bulk());
         List<ClaimedTask> claimed = new ArrayList<>(first);
         // One task does not show whether tasks join.

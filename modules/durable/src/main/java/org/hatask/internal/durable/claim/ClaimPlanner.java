@@ -88,9 +88,13 @@ final class ClaimPlanner {
     void onClaimed(int tasks, long payloadLength) {
         if (tasks > 0) {
             successfulClaims++;
-            long fitting = (long) ClaimRequest.MAX_BYTES * tasks / Math.max(1, payloadLength);
-            maxSize = Math.clamp(fitting + 1, 1, MAX_CLAIM_SIZE);
+            maxSize = maxSizeFor(payloadLength / tasks);
         }
+    }
+
+    /** Returns how many tasks of this {@linkplain ClaimRequest#payloadLength length} one claim can return. */
+    static int maxSizeFor(long payloadLength) {
+        return Math.clamp(ClaimRequest.MAX_BYTES / Math.max(1, payloadLength) + 1, 1, MAX_CLAIM_SIZE);
     }
 
     /** Returns the capacity of each name that has any. */

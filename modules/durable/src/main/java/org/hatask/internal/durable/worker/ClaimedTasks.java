@@ -391,7 +391,8 @@ public final class ClaimedTasks {
 
     /** Returns how many more tasks a claim may take, whatever their names. */
     public synchronized int claimCapacity() {
-        long payload = Stream.concat(waiting.stream(), finishing.stream())
+        long payload = tasks.stream()
+                .filter(claimed -> !claimed.state().hasSlot())
                 .mapToLong(claimed -> claimed.record().payloadLength())
                 .sum();
         return payload < MAX_PAYLOAD_WITHOUT_SLOT ? finishingCapacity() : 0;

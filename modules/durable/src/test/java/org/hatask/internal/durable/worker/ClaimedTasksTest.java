@@ -79,7 +79,7 @@ class ClaimedTasksTest {
 
     @Test
     void claimsPauseWhileLargeTasksWaitForASlotOrForTheirLastChange() {
-        ClaimedTask large = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
+        ClaimedTask large = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of(), null);
         when(large.record().payloadLength()).thenReturn(20_000_000L);
         tasks.add(List.of(large));
         assertThat(tasks.claimCapacity()).isZero();
