@@ -58,7 +58,8 @@ class CommandLineTest {
         "calls --only=ignite, ignite",
         "calls --rounds=0, at least 1",
         "web --scenarios=unknown, must list some of",
-        "durable --scenarios=kill --promotions=1, --promotions does not apply"
+        "durable --scenarios=kill --promotions=1, --promotions does not apply",
+        "durable --scenarios=backlog --loads=plain, needs a load that writes"
     })
     void anInvalidOptionIsRefusedBeforeAnythingStarts(String arguments, String message) {
         StringWriter errors = new StringWriter();

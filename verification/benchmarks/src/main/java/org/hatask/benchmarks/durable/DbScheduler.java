@@ -7,6 +7,7 @@ import com.github.kagkarlsson.scheduler.SchedulerName;
 import com.github.kagkarlsson.scheduler.jdbc.AutodetectJdbcCustomization;
 import com.github.kagkarlsson.scheduler.jdbc.JdbcCustomization;
 import com.github.kagkarlsson.scheduler.task.Task;
+import com.github.kagkarlsson.scheduler.task.TaskInstance;
 import com.github.kagkarlsson.scheduler.task.helper.OneTimeTask;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
 import java.time.Duration;
@@ -25,6 +26,9 @@ import org.springframework.transaction.support.TransactionTemplate;
 final class DbScheduler implements DurableContender {
 
     static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    /** Whether a submitting worker leaves its tasks to the next poll, which takes less CPU time. */
+    private static final boolean ONLY_POLLS = Boolean.getBoolean("db-scheduler.only-polls");
 
     /** The table and indexes from db-scheduler's documentation, without the index that only priorities need. */
     private static final String POSTGRESQL_TABLE = """
@@ -117,7 +121,21 @@ final class DbScheduler implements DurableContender {
     public Node startWorker(String name, DataSource dataSource, int threads) {
         Scheduler scheduler = worker(name, dataSource, threads).build();
         scheduler.start();
-        return scheduler::stop;
+        return new Node() {
+            @Override
+            public void setPaused(Load load, boolean isPaused) {
+                if (isPaused) {
+                    scheduler.pause();
+                } else {
+                    scheduler.resume();
+                }
+            }
+
+            @Override
+            public void close() {
+                scheduler.stop();
+            }
+        };
     }
 
     @Override
@@ -131,9 +149,8 @@ final class DbScheduler implements DurableContender {
 
     @Override
     public Submitter startSubmittingWorker(String name, DataSource dataSource, int threads) {
-        Scheduler scheduler = worker(name, new TransactionAwareDataSourceProxy(dataSource), threads)
-                .enableImmediateExecution()
-                .build();
+        SchedulerBuilder builder = worker(name, new TransactionAwareDataSourceProxy(dataSource), threads);
+        Scheduler scheduler = (ONLY_POLLS ? builder : builder.enableImmediateExecution()).build();
         scheduler.start();
         return submitter(dataSource, scheduler, scheduler::stop);
     }
@@ -147,16 +164,24 @@ final class DbScheduler implements DurableContender {
             }
 
             @Override
-            void submit(Load load, String argument) {
-                if (load == Load.WRITING) {
-                    schedule(writingTask, argument);
-                } else {
-                    super.submit(load, argument);
-                }
+            void submitWriting(Load load, String argument) {
+                schedule(writingTask, argument);
+            }
+
+            @Override
+            void submitAll(Load load, List<String> arguments) {
+                List<TaskInstance<?>> instances = arguments.stream()
+                        .<TaskInstance<?>>map(argument -> instance(writingTask, argument))
+                        .toList();
+                client.scheduleBatch(instances, Instant.now());
             }
 
             private void schedule(OneTimeTask<String> kind, String argument) {
-                client.scheduleIfNotExists(kind.instance("" + TaskLog.taskOf(argument), argument), Instant.now());
+                client.scheduleIfNotExists(instance(kind, argument), Instant.now());
+            }
+
+            private static TaskInstance<String> instance(OneTimeTask<String> kind, String argument) {
+                return kind.instance("" + TaskLog.taskOf(argument), argument);
             }
 
             @Override

@@ -52,6 +52,9 @@ final class Deployment implements AutoCloseable {
 
     private int nextNumber = DurableProcess.SUBMITTER;
 
+    /** The number of submitted tasks that insert a row. */
+    private long expectedEffects;
+
     /**
      * Starts the database server.
      *
@@ -63,6 +66,7 @@ final class Deployment implements AutoCloseable {
         this.options = options;
         this.submitterExecutes = submitterExecutes;
         this.declarations = declarations;
+        log.setTenants(options.tenants());
         server = options.database().start(options.latency());
         proxy = new DatabaseProxy(server);
         pool = options.database().pool(server.url());
@@ -87,10 +91,10 @@ final class Deployment implements AutoCloseable {
         proxy.delay(options.latency().roundTrip());
     }
 
-    /** Starts processes until the submitter and this many workers are running. */
+    /** Starts processes until the submitter and this many workers are running. Among equal nodes, the submitter is one of the workers. */
     void scaleTo(int workers) throws Exception {
         List<ChildProcess> started = new ArrayList<>();
-        while (processes.size() < 1 + workers) {
+        while (processes.size() < (options.hasEqualNodes() ? workers : 1 + workers)) {
             ChildProcess process = startProcess(nextNumber);
             processes.put(nextNumber++, process);
             started.add(process);
@@ -118,7 +122,8 @@ final class Deployment implements AutoCloseable {
         String name = product + "-" + DurableProcess.name(number);
         List<String> javaOptions = new ArrayList<>(List.of("-Xms512m", "-Xmx512m"));
         options.javaOptions().forEach(option -> javaOptions.add(option.replace("%p", name)));
-        int threads = number == DurableProcess.SUBMITTER ? options.submitters() : options.threads();
+        boolean isSubmitter = number == DurableProcess.SUBMITTER && !options.hasEqualNodes();
+        int threads = isSubmitter ? options.submitters() : options.threads();
         return ChildProcess.start(
                 javaOptions,
                 "durable-node",
@@ -131,7 +136,7 @@ final class Deployment implements AutoCloseable {
                 options.database().name(),
                 options.loads().stream().map(Load::name).collect(Collectors.joining(",")),
                 declarations.option(),
-                "" + submitterExecutes);
+                "" + (isSubmitter ? submitterExecutes : options.hasEqualNodes()));
     }
 
     Product product() {
@@ -160,9 +165,20 @@ final class Deployment implements AutoCloseable {
         return processes.get(DurableProcess.SUBMITTER);
     }
 
+    /** Sends a command that submits tasks to each process that submits, and waits for all of them. */
+    private void requestSubmissions(String command, Load load, String arguments) throws IOException {
+        long before = log.submitted();
+        List<ChildProcess> submitters = options.hasEqualNodes() ? List.copyOf(processes.values()) : List.of(submitter());
+        submitters.forEach(process -> process.send(command + " " + load.name() + " " + arguments));
+        for (ChildProcess process : submitters) {
+            process.readResponse();
+        }
+        expectedEffects += load.writes() ? log.submitted() - before : 0;
+    }
+
     /** Submits as fast as the backlog allows, until the time is over or the number of tasks is reached. */
     private void submit(Load load, long millis, long tasks) throws IOException {
-        submitter().request("submit " + load.name() + " " + millis + " " + tasks + " " + product.maxBacklog());
+        requestSubmissions("submit", load, millis + " " + tasks + " " + product.maxBacklog());
     }
 
     /** Submits as fast as the backlog allows. */
@@ -172,6 +188,33 @@ final class Deployment implements AutoCloseable {
 
     void submitTasks(long tasks, Load load) throws IOException {
         submit(load, Duration.ofHours(1).toMillis(), tasks);
+    }
+
+    /** Lets each of the equal nodes submit its share of a rate. */
+    void submitSteadily(long millis, Load load, int perSecond) throws IOException {
+        requestSubmissions("steady", load, millis + " " + (double) perSecond / processes.size());
+    }
+
+    /** Stores tasks while the workers pause. */
+    void storeBacklog(long tasks, Load load) throws IOException {
+        requestFromWorkers("pause " + load.name());
+        requestSubmissions("fill", load, "" + tasks);
+        if (options.database() == Database.POSTGRESQL) {
+            // Otherwise autovacuum would analyze the tables during some measurements, and not during others.
+            jdbc.execute("ANALYZE");
+        }
+    }
+
+    /** Lets the workers claim the tasks of {@link #storeBacklog}. */
+    void releaseBacklog(Load load) throws IOException {
+        requestFromWorkers("resume " + load.name());
+    }
+
+    private void requestFromWorkers(String command) throws IOException {
+        for (ChildProcess worker :
+                processes.tailMap(DurableProcess.SUBMITTER, false).values()) {
+            worker.request(command);
+        }
     }
 
     /** Submits at a low rate. Returns the nanoseconds from each submission to its result, or no values if the library provides none. */
@@ -245,6 +288,16 @@ final class Deployment implements AutoCloseable {
                 .filter(task -> log.runs(task) != (interruptedTasks.contains(task) ? 2 : 1))
                 .filter(task -> log.runs(task) != 2 || !tasksBehindAKill.contains(task))
                 .count();
+    }
+
+    /** Throws unless each task that writes has inserted exactly one row. */
+    void verifyEffects() {
+        long rows = jdbc.queryForObject("SELECT COUNT(*) FROM invoices", Long.class);
+        long tasks = jdbc.queryForObject("SELECT COUNT(DISTINCT description) FROM invoices", Long.class);
+        if (rows != expectedEffects || tasks != expectedEffects) {
+            throw new IllegalStateException("%d of %d writing tasks of %s have inserted %d rows."
+                    .formatted(tasks, expectedEffects, title(), rows));
+        }
     }
 
     /** Returns the resources used so far. Two values are comparable if no process has stopped in between. */

@@ -32,8 +32,9 @@ import picocli.CommandLine.Spec;
 public final class DurableBenchmark implements Callable<Integer> {
 
     private static final List<Product> MAIN_PRODUCTS = List.of(Product.HA_TASK, Product.DB_SCHEDULER);
+    private static final List<Product> CONTROLLED = List.of(Product.HA_TASK, Product.DB_SCHEDULER, Product.CONTROL);
     private static final List<String> MYSQL_SCENARIOS = Stream.concat(
-                    Stream.of("cold", "throughput", "latency", "idle", "kill"),
+                    Stream.of("cold", "throughput", "backlog", "steady", "latency", "idle", "kill"),
                     ZonesBenchmark.SCENARIOS.stream().filter(scenario -> !scenario.equals("schedules")))
             .toList();
 
@@ -43,6 +44,7 @@ public final class DurableBenchmark implements Callable<Integer> {
      * @param submitters the submitting threads
      * @param submitterExecutes whether the submitter is a further worker
      * @param millis the duration of a task
+     * @param tenants how many tenants submit the tasks of HA Task in turn; 0 if the application has no tenants
      * @param javaOptions for the submitter and the workers; {@code %p} stands for the name of the process
      */
     record Options(
@@ -59,6 +61,7 @@ public final class DurableBenchmark implements Callable<Integer> {
             int submitters,
             boolean submitterExecutes,
             int millis,
+            int tenants,
             List<String> javaOptions) {
 
         Options {
@@ -71,11 +74,25 @@ public final class DurableBenchmark implements Callable<Integer> {
                 throw new IllegalArgumentException(
                         "--submitter=worker supports ha-task and db-scheduler in the scenario latency.");
             }
-            if (database == Database.MYSQL
-                    && !(MAIN_PRODUCTS.containsAll(only) && MYSQL_SCENARIOS.containsAll(scenarios))) {
+            if (scenarios.contains("steady") && !(CONTROLLED.containsAll(only) && scenarios.size() == 1)) {
                 throw new IllegalArgumentException(
-                        "--database=mysql supports ha-task and db-scheduler in the scenarios " + MYSQL_SCENARIOS + ".");
+                        "The scenario steady supports " + CONTROLLED + ", and cannot run together with others.");
             }
+            if (scenarios.contains("backlog")
+                    && !(CONTROLLED.containsAll(only) && loads.stream().anyMatch(Load::writes))) {
+                throw new IllegalArgumentException(
+                        "The scenario backlog supports " + CONTROLLED + ", and needs a load that writes.");
+            }
+            if (database == Database.MYSQL
+                    && !(CONTROLLED.containsAll(only) && MYSQL_SCENARIOS.containsAll(scenarios))) {
+                throw new IllegalArgumentException(
+                        "--database=mysql supports " + CONTROLLED + " in the scenarios " + MYSQL_SCENARIOS + ".");
+            }
+        }
+
+        /** Returns whether each process both submits and executes. */
+        boolean hasEqualNodes() {
+            return scenarios.contains("steady");
         }
 
         boolean selectsAnyOf(List<String> names) {
@@ -179,6 +196,13 @@ public final class DurableBenchmark implements Callable<Integer> {
             description = "The duration of a task.")
     private int millis;
 
+    @Option(
+            names = "--tenants",
+            defaultValue = "0",
+            converter = NotNegative.class,
+            description = "The tenants that submit the tasks of HA Task in turn.")
+    private int tenants;
+
     @Mixin
     private JavaOptions javaOptions;
 
@@ -201,6 +225,7 @@ public final class DurableBenchmark implements Callable<Integer> {
         boolean runsIdle = scenarios.contains(IdleBenchmark.SCENARIO);
         boolean runsZones = options.selectsAnyOf(ZonesBenchmark.SCENARIOS);
         rejectUnless(runsDeployed, optionsOf("deployed"));
+        rejectUnless(runsDeployed, List.of("--tenants"));
         rejectUnless(runsIdle, optionsOf("idle"));
         rejectUnless(runsZones, optionsOf("zones"));
         rejectUnless(runsDeployed || runsZones, List.of("--warm-up-seconds", "--seconds"));
@@ -237,6 +262,7 @@ public final class DurableBenchmark implements Callable<Integer> {
                 submitters,
                 submitter == SubmitterRole.WORKER,
                 millis,
+                tenants,
                 javaOptions.withDefaults());
     }
 
@@ -244,7 +270,8 @@ public final class DurableBenchmark implements Callable<Integer> {
         if (only != null) {
             return only.stream().distinct().sorted().toList();
         }
-        return database == Database.MYSQL || submitter == SubmitterRole.WORKER
+        boolean needsMainProducts = scenarios.contains("backlog") || scenarios.contains("steady");
+        return needsMainProducts || database == Database.MYSQL || submitter == SubmitterRole.WORKER
                 ? MAIN_PRODUCTS
                 : Stream.of(Product.values())
                         .filter(product -> product != Product.CONTROL)
@@ -280,12 +307,16 @@ public final class DurableBenchmark implements Callable<Integer> {
             describe(deployments.get(0).jdbc());
             System.out.printf(
                     Locale.ROOT,
-                    "One submitter with %d threads, %d workers with %d threads each. A task takes %d ms.%n",
-                    options.submitters(),
+                    "%s %d workers with %d threads each. A task takes %d ms.%n",
+                    options.hasEqualNodes()
+                            ? "All nodes submit:"
+                            : "One submitter with " + options.submitters() + " threads,",
                     options.workers(),
                     options.threads(),
                     options.millis());
             new Scenarios(options, settings, deployments).run();
+            deployments.forEach(Deployment::verifyEffects);
+            System.out.println("- Every task that writes has inserted its row once.");
         } finally {
             Concurrently.run(deployments.size(), index -> deployments.get(index).close());
         }

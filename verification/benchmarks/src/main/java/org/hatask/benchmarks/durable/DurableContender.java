@@ -1,5 +1,6 @@
 package org.hatask.benchmarks.durable;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -29,6 +30,11 @@ interface DurableContender {
         /** Does the work on finished tasks that the library would do later, so that the cost of a measurement includes this work. */
         default void finishDeferredWork() {}
 
+        /** Stops or continues the claims of this worker for the tasks of a load. */
+        default void setPaused(Load load, boolean isPaused) {
+            throw new UnsupportedOperationException("The benchmark cannot pause this library.");
+        }
+
         /** Returns the node's role in the cluster. */
         default String role() {
             return "worker";
@@ -52,15 +58,26 @@ interface DurableContender {
         /** Submits a task of a load that the library {@linkplain Product#supports supports}. */
         void submit(Load load, String argument) {
             switch (load) {
-                case TRANSACTIONAL ->
+                case TRANSACTIONAL, BULK ->
                     transaction.executeWithoutResult(status -> {
                         insertOrder(argument);
-                        submit(Load.WRITING, argument);
+                        submitWriting(load, argument);
                     });
+                case WRITING -> submitWriting(load, argument);
                 case PLAIN -> submit(argument);
                 case IN_TRANSACTION -> submitInTransaction(argument);
                 default -> throw new UnsupportedOperationException("This library has no load " + load + ".");
             }
+        }
+
+        /** Submits the task of a load that {@linkplain Load#writes writes}. */
+        void submitWriting(Load load, String argument) {
+            throw new UnsupportedOperationException("This library has no load " + load + ".");
+        }
+
+        /** Stores many tasks of a load that {@linkplain Load#writes writes} with one call, and without rows of the application. */
+        void submitAll(Load load, List<String> arguments) {
+            throw new UnsupportedOperationException("The benchmark cannot store a backlog for this library.");
         }
 
         /** Inserts a row of the application and submits a task in the same transaction. */

@@ -7,9 +7,11 @@ import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,6 +33,9 @@ public final class DurableProcess {
     private static final int SPARE_CONNECTIONS = 4;
 
     private static final int BACKLOG_PAUSE_MILLIS = 20;
+    private static final int TASKS_PER_FILLING_CALL = 1000;
+    private static final int FILLING_THREADS = 2;
+    private static final String INSERT_INVOICE = "INSERT INTO invoices (description) VALUES (?)";
 
     // Static, because JobRunr and Quartz call the body of a task without an instance.
     private static volatile TaskLog log;
@@ -56,10 +61,22 @@ public final class DurableProcess {
         }
     }
 
-    /** The body of the tasks of {@link Load#WRITING}. */
+    /** The body of the tasks that {@linkplain Load#writes write}. */
     static void workAndWrite(JdbcTemplate jdbc, String argument) {
         work(argument);
-        jdbc.update("INSERT INTO invoices (description) VALUES (?)", argument);
+        jdbc.update(INSERT_INVOICE, argument);
+    }
+
+    /** The body of a run of {@link Load#BULK}. */
+    static void workAndWriteAll(JdbcTemplate jdbc, List<String> arguments) {
+        arguments.forEach(DurableProcess::work);
+        List<Object[]> rows =
+                arguments.stream().map(argument -> new Object[] {argument}).toList();
+        jdbc.batchUpdate(INSERT_INVOICE, rows);
+    }
+
+    static TaskLog log() {
+        return log;
     }
 
     static String name(int number) {
@@ -68,7 +85,7 @@ public final class DurableProcess {
 
     /**
      * @param args the {@link Product}, the number of the process, the threads, the JDBC URL, the file of the {@link TaskLog}, the {@link
-     *     Database}, the {@linkplain Load loads}, the {@link Declarations}, and whether the submitter executes tasks
+     *     Database}, the {@linkplain Load loads}, the {@link Declarations}, and whether the process both submits and executes tasks
      */
     public static void run(String... args) throws Exception {
         ContenderProcess.showLog();
@@ -95,14 +112,14 @@ public final class DurableProcess {
         }
     }
 
-    private static Node start(DurableContender contender, DataSource pool, int threads, boolean submitterExecutes)
+    private static Node start(DurableContender contender, DataSource pool, int threads, boolean doesBoth)
             throws Exception {
-        if (number != SUBMITTER) {
-            return contender.startWorker(name(number), pool, threads);
+        if (doesBoth) {
+            return contender.startSubmittingWorker(name(number), pool, threads);
         }
-        return submitterExecutes
-                ? contender.startSubmittingWorker(name(number), pool, threads)
-                : contender.startSubmitter(pool, threads);
+        return number == SUBMITTER
+                ? contender.startSubmitter(pool, threads)
+                : contender.startWorker(name(number), pool, threads);
     }
 
     private String execute(String... command) throws Exception {
@@ -113,6 +130,18 @@ public final class DurableProcess {
                         Long.parseLong(command[2]),
                         Long.parseLong(command[3]),
                         Integer.parseInt(command[4]));
+                yield "";
+            }
+            case "steady" -> {
+                submitSteadily(Load.valueOf(command[1]), Long.parseLong(command[2]), Double.parseDouble(command[3]));
+                yield "";
+            }
+            case "fill" -> {
+                fill(Load.valueOf(command[1]), Long.parseLong(command[2]));
+                yield "";
+            }
+            case "pause", "resume" -> {
+                node.setPaused(Load.valueOf(command[1]), command[0].equals("pause"));
                 yield "";
             }
             case "allocated" ->
@@ -159,6 +188,36 @@ public final class DurableProcess {
                 } else {
                     submitter().submit(load, log.recordSubmission());
                 }
+            }
+        });
+    }
+
+    /** Submits from all threads at random times, which do not depend on the duration of a submission. */
+    private void submitSteadily(Load load, long millis, double perSecond) throws Exception {
+        long start = System.nanoTime();
+        double meanPause = threads * 1e9 / perSecond;
+        Concurrently.run(threads, thread -> {
+            // Each library gets the same times.
+            SplittableRandom random = new SplittableRandom((long) number * threads + thread);
+            long due = Math.round(random.nextExponential() * meanPause);
+            while (due < TimeUnit.MILLISECONDS.toNanos(millis)) {
+                Thread.sleep(Duration.ofNanos(start + due - System.nanoTime()));
+                submitter().submit(load, log.recordSubmission());
+                due += Math.round(random.nextExponential() * meanPause);
+            }
+        });
+    }
+
+    /** Stores tasks with few calls. */
+    private void fill(Load load, long tasks) throws Exception {
+        AtomicLong left = new AtomicLong(tasks);
+        Concurrently.run(FILLING_THREADS, _ -> {
+            long remaining;
+            while ((remaining = left.getAndAdd(-TASKS_PER_FILLING_CALL)) > 0) {
+                List<String> arguments = Stream.generate(log::recordSubmission)
+                        .limit(Math.min(remaining, TASKS_PER_FILLING_CALL))
+                        .toList();
+                submitter().submitAll(load, arguments);
             }
         });
     }

@@ -14,6 +14,7 @@ import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.TaskState;
+import org.hatask.TaskSubmission;
 import org.hatask.Timing;
 import org.hatask.internal.cluster.CommandHandler.Command;
 import org.hatask.internal.cluster.OperatorAction;
@@ -49,7 +50,16 @@ final class HaTaskApplication implements DurableContender {
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3))
         @Transactional
         public void write(String argument) {
+            Tenants.requireOwner(argument);
             DurableProcess.workAndWrite(jdbc, argument);
+        }
+
+        /** Inserts the same row for each task of a run. */
+        @HaTask(delivery = Delivery.DURABLE, bulk = 100, retry = @Retry(maxAttempts = 3))
+        @Transactional
+        public void writeAll(List<String> arguments) {
+            arguments.forEach(Tenants::requireOwner);
+            DurableProcess.workAndWriteAll(jdbc, arguments);
         }
 
         @HaTask(delivery = Delivery.DURABLE)
@@ -72,17 +82,17 @@ final class HaTaskApplication implements DurableContender {
 
     @Override
     public Node startWorker(String name, DataSource dataSource, int threads) {
-        return new RunningNode(name, dataSource, threads, true);
+        return new RunningNode(name, dataSource, threads, true, List.of());
     }
 
     @Override
     public Submitter startSubmitter(DataSource dataSource, int threads) {
-        return new RunningNode("submitter", dataSource, threads, false);
+        return new RunningNode("submitter", dataSource, threads, false, List.of());
     }
 
     @Override
     public Submitter startSubmittingWorker(String name, DataSource dataSource, int threads) {
-        return new RunningNode(name, dataSource, threads, true);
+        return new RunningNode(name, dataSource, threads, true, List.of(ClaimCounter.class));
     }
 
     /** The submitter and the workers run the same application. */
@@ -93,7 +103,8 @@ final class HaTaskApplication implements DurableContender {
         private final List<Consumer<String>> limited;
         private final HaTasks tasks;
 
-        private RunningNode(String name, DataSource dataSource, int threads, boolean acceptsTasks) {
+        private RunningNode(
+                String name, DataSource dataSource, int threads, boolean acceptsTasks, List<Class<?>> moreBeans) {
             super(dataSource);
             List<Class<?>> beans = new ArrayList<>(List.of(OrderService.class));
             List<String> settings = new ArrayList<>(List.of(
@@ -103,6 +114,10 @@ final class HaTaskApplication implements DurableContender {
             if (hasLimits) {
                 beans.add(LimitedTasks.class);
             }
+            if (Tenants.exist()) {
+                beans.add(Tenants.class);
+            }
+            beans.addAll(moreBeans);
             settings.addAll(declarations.settings());
             node = new HaTaskNode(dataSource, threads, beans, settings, declarations.beans());
             limited = hasLimits ? LimitedTasks.callsOf(node.bean(LimitedTasks.class)) : List.of();
@@ -124,12 +139,44 @@ final class HaTaskApplication implements DurableContender {
 
         @Override
         void submit(Load load, String argument) {
-            switch (load) {
-                case WRITING -> service.write(argument);
-                case LIMITED ->
-                    limited.get((int) (TaskLog.taskOf(argument) % limited.size()))
-                            .accept(argument);
-                default -> super.submit(load, argument);
+            if (load == Load.LIMITED) {
+                limited.get((int) (TaskLog.taskOf(argument) % limited.size())).accept(argument);
+            } else {
+                Tenants.runAsOwner(argument, () -> super.submit(load, argument));
+            }
+        }
+
+        @Override
+        void submitWriting(Load load, String argument) {
+            if (load == Load.BULK) {
+                service.writeAll(List.of(argument));
+            } else {
+                service.write(argument);
+            }
+        }
+
+        @Override
+        void submitAll(Load load, List<String> arguments) {
+            tasks.submitAll(arguments.stream()
+                    .map(argument -> Tenants.callAsOwner(argument, () -> prepareWriting(load, argument)))
+                    .toList());
+        }
+
+        private TaskSubmission prepareWriting(Load load, String argument) {
+            return tasks.prepare(writingTask(load), load == Load.BULK ? List.of(argument) : argument);
+        }
+
+        private static String writingTask(Load load) {
+            return load == Load.BULK ? "orders.writeAll" : "orders.write";
+        }
+
+        @Override
+        public void setPaused(Load load, boolean isPaused) {
+            TaskStore store = node.bean(TaskStore.class);
+            if (isPaused) {
+                store.pause(writingTask(load));
+            } else {
+                store.resume(writingTask(load));
             }
         }
 

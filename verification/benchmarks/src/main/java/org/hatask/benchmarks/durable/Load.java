@@ -5,6 +5,8 @@ import java.util.Locale;
 /** The kinds of tasks and submissions whose throughput is measured. */
 enum Load {
     TRANSACTIONAL("submitted in a transaction, and writing in their own"),
+    /** A library that cannot join tasks runs {@link #TRANSACTIONAL} instead. */
+    BULK("submitted in a transaction, and writing in bulk"),
     PLAIN("plain tasks"),
     IN_TRANSACTION("submitted in a transaction with a business row"),
     WRITING("writing one row in their own transaction"),
@@ -18,6 +20,11 @@ enum Load {
 
     String title() {
         return title;
+    }
+
+    /** Returns whether each task inserts a row. */
+    boolean writes() {
+        return this == TRANSACTIONAL || this == BULK || this == WRITING;
     }
 
     /** Returns the name on the command line. */

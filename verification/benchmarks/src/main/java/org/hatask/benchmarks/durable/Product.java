@@ -44,7 +44,7 @@ enum Product {
     boolean supports(Load load) {
         return switch (load) {
             case PLAIN, IN_TRANSACTION -> true;
-            case TRANSACTIONAL, WRITING -> this == HA_TASK || this == CONTROL || this == DB_SCHEDULER;
+            case TRANSACTIONAL, BULK, WRITING -> this == HA_TASK || this == CONTROL || this == DB_SCHEDULER;
             case LIMITED -> this == HA_TASK || this == CONTROL;
         };
     }

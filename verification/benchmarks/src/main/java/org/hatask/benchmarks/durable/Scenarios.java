@@ -24,14 +24,14 @@ final class Scenarios {
     private static final List<String> COLD = List.of("cold");
 
     /** In the order in which they run. The last one replaces workers, whose JIT compilers have to start again. */
-    private static final List<String> WARM = List.of("throughput", "latency", "full-tables", "kill");
+    private static final List<String> WARM =
+            List.of("throughput", "backlog", "steady", "latency", "full-tables", "kill");
 
     static final List<String> NAMES =
             Stream.concat(COLD.stream(), WARM.stream()).toList();
 
     private static final int WARM_UP_BURST_MILLIS = 2000;
     private static final Duration WARM_COMPILER_CPU_PER_TASK = Duration.ofNanos(5000);
-    private static final int TASKS_PER_COLD_ROUND = 20_000;
     private static final int UNMEASURED_LATENCY_TASKS = 10;
     private static final int BACKLOG_SECONDS = 10;
 
@@ -52,8 +52,29 @@ final class Scenarios {
                 names = "--cold-rounds",
                 defaultValue = "8",
                 converter = Positive.class,
-                description = "The rounds of the scenario cold, with 20,000 tasks each.")
+                description = "The rounds of the scenario cold.")
         private int coldRounds;
+
+        @Option(
+                names = "--cold-tasks",
+                defaultValue = "20000",
+                converter = Positive.class,
+                description = "The tasks of each round of the scenario cold.")
+        private int coldTasks;
+
+        @Option(
+                names = "--backlog-tasks",
+                defaultValue = "100000",
+                converter = Positive.class,
+                description = "The stored tasks of the scenario backlog.")
+        private int backlogTasks;
+
+        @Option(
+                names = "--steady-rate",
+                defaultValue = "200",
+                converter = Positive.class,
+                description = "The tasks per second that all nodes together submit in the scenario steady.")
+        private int steadyRate;
 
         @Option(
                 names = "--latency-tasks",
@@ -136,6 +157,8 @@ final class Scenarios {
         switch (name) {
             case "cold" -> measureCold();
             case "throughput" -> measureThroughput();
+            case "backlog" -> measureBacklog();
+            case "steady" -> measureSteady();
             case "latency" -> measureLatency();
             case "full-tables" -> measureFullTables();
             case "kill" -> measureKill();
@@ -173,19 +196,19 @@ final class Scenarios {
     private void measureColdRound(Deployment deployment, Load load, int round, ResultTable table) throws Exception {
         long first = deployment.log().submitted();
         Usage before = deployment.usage();
-        deployment.submitTasks(TASKS_PER_COLD_ROUND, load);
-        double perSecond = TASKS_PER_COLD_ROUND
+        deployment.submitTasks(settings.coldTasks, load);
+        double perSecond = settings.coldTasks
                 * 1e9
                 / (deployment.awaitCompletion() - deployment.log().submittedNanos(first));
         deployment.finishDeferredWork();
         deployment.awaitCompilersIdle(SETTLING_TIME);
         Usage used = deployment.usage().minus(before);
-        progress(deployment, "%s, round %d: %.0f/s, %s", load, round, perSecond, used.describe(TASKS_PER_COLD_ROUND));
+        progress(deployment, "%s, round %d: %.0f/s, %s", load, round, perSecond, used.describe(settings.coldTasks));
         if (round == 1) {
             table.add(deployment.title(), "tasks/s in the first round", perSecond);
         } else if (round > settings.coldRounds / 2) {
             table.add(deployment.title(), "tasks/s in the second half of the rounds", perSecond);
-            used.addTo(table, deployment.title(), TASKS_PER_COLD_ROUND);
+            used.addTo(table, deployment.title(), settings.coldTasks);
         }
     }
 
@@ -221,9 +244,7 @@ final class Scenarios {
                 for (Load load : deployment.loads()) {
                     rates.put(load, measureLoad(deployment, load, title, speed, costs.get(load)));
                 }
-                if (rates.containsKey(Load.LIMITED) && rates.containsKey(Load.PLAIN)) {
-                    speed.add(title, "under limits ÷ plain tasks", rates.get(Load.LIMITED) / rates.get(Load.PLAIN));
-                }
+                addRatios(speed, title, rates);
             }
         }
         if (options.only().contains(Product.JOBRUNR)) {
@@ -231,15 +252,108 @@ final class Scenarios {
         }
     }
 
+    private static void addRatios(ResultTable speed, String subject, Map<Load, Double> rates) {
+        if (rates.containsKey(Load.LIMITED) && rates.containsKey(Load.PLAIN)) {
+            speed.add(subject, "under limits ÷ plain tasks", rates.get(Load.LIMITED) / rates.get(Load.PLAIN));
+        }
+        if (rates.containsKey(Load.BULK) && rates.containsKey(Load.TRANSACTIONAL)) {
+            speed.add(subject, "with bulk ÷ without", rates.get(Load.BULK) / rates.get(Load.TRANSACTIONAL));
+        }
+    }
+
+    private void measureBacklog() throws IOException {
+        ResultTable speed = table("tasks/s, from a backlog of " + settings.backlogTasks);
+        Map<Load, ResultTable> costs = new LinkedHashMap<>();
+        options.loads().stream()
+                .filter(Load::writes)
+                .forEach(load -> costs.put(load, table("per task of the backlog: " + load.title())));
+        for (int round = 1; round <= options.rounds(); round++) {
+            for (Deployment deployment : deployments) {
+                Map<Load, Double> rates = new LinkedHashMap<>();
+                for (Load load : costs.keySet()) {
+                    rates.put(load, measureBacklog(deployment, load, speed, costs.get(load)));
+                }
+                addRatios(speed, deployment.title(), rates);
+            }
+        }
+    }
+
+    /** Returns the tasks per second from the first start until the last stored completion. The cost leaves out the submissions. */
+    private double measureBacklog(Deployment deployment, Load load, ResultTable speed, ResultTable cost)
+            throws IOException {
+        TaskLog log = deployment.log();
+        long first = log.submitted();
+        deployment.storeBacklog(settings.backlogTasks, load);
+        if (log.started() > first) {
+            throw new IllegalStateException("Tasks of " + deployment.title() + " have started during their pause.");
+        }
+        Usage before = startMeasuring(deployment);
+        deployment.releaseBacklog(load);
+        long completed = deployment.awaitCompletion();
+        deployment.finishDeferredWork();
+        deployment.usage().minus(before).addTo(cost, deployment.title(), settings.backlogTasks);
+
+        long started = LongStream.range(first, log.submitted())
+                .map(log::startedNanos)
+                .min()
+                .orElseThrow();
+        double perSecond = settings.backlogTasks * 1e9 / (completed - started);
+        speed.add(deployment.title(), load.title(), perSecond);
+        progress(deployment, "%s: a backlog of %d tasks, %.0f/s", load, settings.backlogTasks, perSecond);
+        printTopStatements(deployment, settings.backlogTasks);
+        return perSecond;
+    }
+
+    private void measureSteady() throws IOException {
+        for (Load load : options.loads()) {
+            ResultTable table = table("per task at " + settings.steadyRate + " tasks/s: " + load.title());
+            // The first round is left out, because a low rate takes other paths than the warm-up.
+            for (int round = 0; round <= options.rounds(); round++) {
+                for (Deployment deployment : deployments) {
+                    if (deployment.loads().contains(load)) {
+                        measureSteady(deployment, load, round == 0 ? new ResultTable("") : table);
+                    }
+                }
+            }
+        }
+    }
+
+    private void measureSteady(Deployment deployment, Load load, ResultTable table) throws IOException {
+        TaskLog log = deployment.log();
+        long first = log.submitted();
+        long claimsBefore = log.claims();
+        Usage before = startMeasuring(deployment);
+        deployment.submitSteadily(options.seconds() * 1000L, load, settings.steadyRate);
+        deployment.awaitCompletion();
+        deployment.finishDeferredWork();
+        Usage used = deployment.usage().minus(before);
+
+        long tasks = log.submitted() - first;
+        String title = deployment.title();
+        if (deployment.product() != Product.DB_SCHEDULER) {
+            table.add(title, "claims", (double) (log.claims() - claimsBefore) / tasks);
+        }
+        table.add(title, "nodes and database, CPU µs", used.cpuMicros() / tasks);
+        addPercentiles(table, title, "to start", nanosToStart(log, first));
+        used.addTo(table, title, tasks);
+        progress(deployment, "%s: %d tasks, %.0f µs of CPU time each", load, tasks, used.cpuMicros() / tasks);
+        printTopStatements(deployment, tasks);
+    }
+
+    /** Returns the resources used so far, and forgets the earlier statements. */
+    private Usage startMeasuring(Deployment deployment) throws IOException {
+        if (settings.topStatements > 0) {
+            deployment.jdbc().execute("SELECT pg_stat_statements_reset()");
+        }
+        return deployment.usage();
+    }
+
     /** Returns the tasks per second from the first submission until the last stored completion. The cost includes deferred work. */
     private double measureLoad(Deployment deployment, Load load, String subject, ResultTable speed, ResultTable cost)
             throws IOException {
         TaskLog log = deployment.log();
         long first = log.submitted();
-        if (settings.topStatements > 0) {
-            deployment.jdbc().execute("SELECT pg_stat_statements_reset()");
-        }
-        Usage before = deployment.usage();
+        Usage before = startMeasuring(deployment);
         deployment.submitFor(deployment.product().measurementMillis(options.seconds()), load);
         long completed = deployment.awaitCompletion();
         deployment.finishDeferredWork();
@@ -250,13 +364,14 @@ final class Scenarios {
         speed.add(subject, load.title(), perSecond);
         used.addTo(cost, subject, tasks);
         progress(deployment, "%s: %d tasks, %.0f/s", load, tasks, perSecond);
-        if (settings.topStatements > 0) {
-            printTopStatements(deployment, tasks);
-        }
+        printTopStatements(deployment, tasks);
         return perSecond;
     }
 
     private void printTopStatements(Deployment deployment, long tasks) {
+        if (settings.topStatements == 0) {
+            return;
+        }
         deployment
                 .jdbc()
                 .query(

@@ -27,7 +27,9 @@ final class TaskLog {
     private static final int SUBMITTED = 0;
     private static final int STARTED = 64;
     private static final int TASK_MILLIS = 128;
-    private static final int HEADER_BYTES = 192;
+    private static final int TENANTS = 136;
+    private static final int CLAIMS = 192;
+    private static final int HEADER_BYTES = 256;
 
     // The offsets in the record of a task.
     private static final int SUBMITTED_NANOS = 0;
@@ -73,6 +75,24 @@ final class TaskLog {
     /** Sets the duration of the tasks that start from now on. */
     void setTaskMillis(long millis) {
         LONG.setVolatile(memory, TASK_MILLIS, millis);
+    }
+
+    /** Sets the number of tenants that submit in turn, before the nodes start. */
+    void setTenants(int tenants) {
+        LONG.setVolatile(memory, TENANTS, (long) tenants);
+    }
+
+    long tenants() {
+        return get(TENANTS);
+    }
+
+    void recordClaim() {
+        LONG.getAndAdd(memory, CLAIMS, 1L);
+    }
+
+    /** Returns the claims of the nodes of HA Task that both submit and execute. */
+    long claims() {
+        return get(CLAIMS);
     }
 
     /** Returns the number of submitted tasks, which is also the number of the next task. */

@@ -47,6 +47,11 @@ record Usage(
         table.add(subject, "allocated kB", allocatedBytes / 1e3 / divisor);
     }
 
+    /** Returns the CPU time of the nodes and the database, without the JIT compilers. */
+    double cpuMicros() {
+        return micros(submitterCpu.plus(workerCpu).plus(databaseCpu));
+    }
+
     String describe(int tasks) {
         return String.format(
                 Locale.ROOT,
