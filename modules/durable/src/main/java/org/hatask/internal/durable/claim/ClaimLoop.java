@@ -88,7 +88,7 @@ public final class ClaimLoop implements AttemptRunner.Listener {
     /** The tasks that the next poll must either claim or signal to another node. */
     private final Map<TaskDefinition, Announcement> announced = new ConcurrentHashMap<>();
 
-    /** Whether the next poll has a reason to expect tasks, and so claims without checking first. */
+    /** Whether the next poll has a reason to expect tasks of any name, and so claims without checking first. */
     private final AtomicBoolean expectsTasks = new AtomicBoolean();
 
     private final AtomicBoolean finished = new AtomicBoolean();
@@ -148,8 +148,8 @@ public final class ClaimLoop implements AttemptRunner.Listener {
 
     public void start() {
         lease.start(jobs);
-        jobs.start(Job.CLAIM_FURTHER_TASKS, this::pollIfBacklog);
-        jobs.start(Job.CLAIM_DUE_TASKS, this::poll);
+        jobs.start(Job.CLAIM_FURTHER_TASKS, this::pollPendingNames);
+        jobs.start(Job.CLAIM_DUE_TASKS, () -> poll(true));
         jobs.start(Job.START_WAITING_TASKS, runner::startWaitingTasks);
         jobs.start(Job.COMPARE_CLAIMS_WITH_THE_STORE, this::reconcile);
         jobs.start(Job.FIND_CANCELLED_TASKS, this::findCancelled);
@@ -227,7 +227,7 @@ public final class ClaimLoop implements AttemptRunner.Listener {
             shortlist.onChanged(task);
             if (runner.admits(definition)) {
                 announced.merge(definition, announcement, Announcement::merge);
-                pollSoon();
+                jobs.runSoon(Job.CLAIM_FURTHER_TASKS);
             } else {
                 signals.signalDue(definition, announcement);
             }
@@ -286,21 +286,25 @@ public final class ClaimLoop implements AttemptRunner.Listener {
         }
     }
 
-    private void poll() {
+    /** @param anyName false if only the announced and the pending names are a reason to claim */
+    private void poll(boolean anyName) {
         // Removed before the claim, because the claim may miss a task that is announced later.
         Map<String, Announcement> unclaimed = new HashMap<>();
         announced.keySet().forEach(task -> unclaimed.put(task.name(), announced.remove(task)));
+        boolean isExpected = expectsTasks.getAndSet(false);
         // Only a claim shows that claims work again.
-        boolean claimsAtOnce =
-                expectsTasks.getAndSet(false) || !unclaimed.isEmpty() || claimFailure != null || poller.hasBacklog();
+        boolean claimsAtOnce = isExpected || !unclaimed.isEmpty() || claimFailure != null || poller.hasBacklog();
         if (!claimsAtOnce) {
             shortlist.onAllChanged(); // The regular poll finds the tasks that were not announced.
         }
         try {
-            if (reconciler.confirmIfRequired()
-                    && (claimsAtOnce || poller.mayFindTasks())
-                    && poller.claimDue(unclaimed.keySet())) {
-                pollSoon();
+            if (reconciler.confirmIfRequired() && (claimsAtOnce || poller.mayFindTasks())) {
+                if (anyName || isExpected) {
+                    poller.expectAnyName();
+                }
+                if (poller.claimDue(unclaimed.keySet())) {
+                    pollSoon();
+                }
             }
             claimFailure = null;
         } catch (RuntimeException e) {
@@ -315,9 +319,9 @@ public final class ClaimLoop implements AttemptRunner.Listener {
     }
 
     /** Skips the poll if a claim has emptied the queues since the request. A stream of tasks would otherwise be claimed in small parts. */
-    private void pollIfBacklog() {
-        if (poller.hasBacklog()) {
-            poll();
+    private void pollPendingNames() {
+        if (!announced.isEmpty() || poller.hasBacklog()) {
+            poll(false);
         }
     }
 
@@ -367,7 +371,7 @@ public final class ClaimLoop implements AttemptRunner.Listener {
         List<ClaimedTask> overdueTasks =
                 claimedTasks.finishWaiting(claimed -> claimed.age(now).compareTo(MAX_PREFETCH_WAIT) > 0);
         if (!overdueTasks.isEmpty()) {
-            poller.onPrefetchReleased();
+            poller.expectAnyName();
             overdueTasks.forEach(runner::release);
         }
         if (!claimedTasks.isIdle()) {

@@ -9,6 +9,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Determines when the {@link TaskPoller} claims tasks that have a key or a limit. Such a claim costs a transaction of several statements.
@@ -58,19 +59,21 @@ final class ClaimPacer {
         this.startNanos = nanoTime.getAsLong();
     }
 
-    /** Returns the names that this round of claims must omit, and makes sure that another round follows their pause. */
-    synchronized Set<String> startRound() {
+    /** Returns the names that this round of claims must omit, and makes sure that another round follows the pause of a pending name. */
+    synchronized Set<String> startRound(Predicate<String> isPending) {
         Set<String> paused = new HashSet<>();
         long now = now();
         long firstEnd = Long.MAX_VALUE;
         for (Map.Entry<String, Pause> each : pauses.entrySet()) {
             if (!woken && each.getValue().end() > now) {
                 paused.add(each.getKey());
-                firstEnd = Math.min(firstEnd, each.getValue().end());
+                if (isPending.test(each.getKey())) {
+                    firstEnd = Math.min(firstEnd, each.getValue().end());
+                }
             }
         }
         woken = false;
-        if (!paused.isEmpty() && wakeUps.floorKey(firstEnd) == null) {
+        if (firstEnd != Long.MAX_VALUE && wakeUps.floorKey(firstEnd) == null) {
             wakeAt(firstEnd, false);
         }
         return paused;

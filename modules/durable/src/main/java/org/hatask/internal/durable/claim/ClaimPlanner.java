@@ -1,13 +1,14 @@
 package org.hatask.internal.durable.claim;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.health.Verdict;
@@ -23,7 +24,10 @@ final class ClaimPlanner {
     /** After this many claims by priority, one claim first takes the overdue tasks, so that low priorities get starts too. */
     private static final int CLAIMS_BY_PRIORITY = 4;
 
-    /** The names that a claim requests. A claim may return any mix of its names, so their least capacity limits its size. */
+    /**
+     * The pending names that a claim requests. A claim may return any mix of its names, so their least capacity limits its size. Other
+     * names join the claim unless they would make it smaller, so that their priorities count.
+     */
     enum Selection {
         /** The names with the most capacity, unless those are all names. */
         LARGEST,
@@ -66,18 +70,22 @@ final class ClaimPlanner {
     /**
      * Returns the next claim; empty if the selection has no capacity.
      *
+     * @param isPending whether a name is a reason for a claim
      * @param ceiling how many more tasks this node can take, whatever their names
      */
-    Optional<Plan> plan(List<Demand> demands, Selection selection, int ceiling) {
+    Optional<Plan> plan(List<Demand> demands, Predicate<String> isPending, Selection selection, int ceiling) {
         Map<String, Integer> capacity = capacities(demands);
-        if (capacity.isEmpty() || ceiling <= 0) {
+        IntSummaryStatistics pending = capacity.entrySet().stream()
+                .filter(entry -> isPending.test(entry.getKey()))
+                .mapToInt(Map.Entry::getValue)
+                .summaryStatistics();
+        boolean onlyLargest = selection == Selection.LARGEST;
+        if (pending.getCount() == 0 || ceiling <= 0 || (onlyLargest && pending.getMin() == pending.getMax())) {
             return Optional.empty();
         }
-        int largest = Collections.max(capacity.values());
-        if (selection == Selection.LARGEST && !capacity.values().removeIf(count -> count < largest)) {
-            return Optional.empty();
-        }
-        int atMost = Math.min(Collections.min(capacity.values()), Math.min(maxSize, ceiling));
+        int least = onlyLargest ? pending.getMax() : pending.getMin();
+        capacity.values().removeIf(count -> count < least);
+        int atMost = Math.min(least, Math.min(maxSize, ceiling));
         boolean prefetches =
                 demands.stream().anyMatch(demand -> capacity.containsKey(demand.name()) && demand.freeSlots() < atMost);
         boolean overdueFirst = successfulClaims % (CLAIMS_BY_PRIORITY + 1) == CLAIMS_BY_PRIORITY;

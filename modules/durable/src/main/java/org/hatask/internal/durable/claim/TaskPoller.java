@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.NodeLoss;
@@ -43,7 +45,7 @@ import org.hatask.internal.health.Verdict;
 
 /**
  * Runs the rounds of claims. For each claim, the poller collects the state of this node, asks the {@link ClaimPlanner}, and starts the tasks
- * that the store returns. One thread claims; any thread may read and set the volatile field.
+ * that the store returns. One thread claims; any thread may read and add pending names.
  */
 final class TaskPoller {
 
@@ -75,7 +77,8 @@ final class TaskPoller {
 
     private final List<String> keyedNames;
 
-    private volatile boolean hasBacklog = true;
+    /** The names that may have due tasks. A name is added for each reason to claim, and is removed by a claim that is not full. */
+    private final Set<String> pending = ConcurrentHashMap.newKeySet();
 
     TaskPoller(
             TaskStore store,
@@ -106,6 +109,7 @@ final class TaskPoller {
         keyedNames = storedNames.stream()
                 .filter(name -> definition(name).flow().isKeyed())
                 .toList();
+        expectAnyName();
     }
 
     /** Returns false if {@link #claimDue} would find nothing. Unlike a claim, this check evaluates no rule for each name. */
@@ -117,7 +121,7 @@ final class TaskPoller {
     }
 
     /**
-     * Claims due tasks, and returns whether more may be due.
+     * Claims due tasks if a name is announced or pending, and returns whether more may be due.
      *
      * @param announced loses each name for which another node would find no task either
      */
@@ -139,8 +143,9 @@ final class TaskPoller {
             executable.removeIf(task -> !hasWaited || limits.isLimited(task));
         }
         // Set before the claims, so that a slot that becomes free during a claim wakes the poller.
-        hasBacklog = !executable.isEmpty();
-        announced.removeAll(omit(executable, pacer.startRound(), effective));
+        pending.addAll(announced);
+        pending.retainAll(executable);
+        announced.removeAll(omit(executable, pacer.startRound(pending::contains), effective));
         Round round = new Round(worker, executable, effective, announced);
         boolean moreMayBeDue = round.claimUntilFull(Selection.LARGEST);
         moreMayBeDue |= round.claimUntilFull(Selection.ALL);
@@ -214,7 +219,9 @@ final class TaskPoller {
 
         private boolean claim(Selection selection) {
             claimedTasks.forgetSlowTasks(nanoTime.getAsLong());
-            Optional<Plan> planned = planner.plan(demands(), selection, claimedTasks.claimCapacity());
+            // A pending name that the shortlist has left out waits behind the names on the shortlist.
+            Predicate<String> isPending = name -> hasLeftOutNames || pending.contains(name);
+            Optional<Plan> planned = planner.plan(demands(), isPending, selection, claimedTasks.claimCapacity());
             if (planned.isEmpty()) {
                 return false;
             }
@@ -233,8 +240,8 @@ final class TaskPoller {
                 claimedTasks.add(claimed).forEach(runner::release);
                 runner.startWaitingTasks();
             }
-            hasBacklog = isFull || plan.names().size() < executable.size();
             if (!isFull) {
+                pending.removeAll(plan.names());
                 plan.names().forEach(shortlist::onChanged);
                 announced.removeAll(plan.names());
                 omit(executable, plan.names(), effective);
@@ -388,12 +395,12 @@ final class TaskPoller {
 
     /** Returns whether more tasks may be due than the last claim had capacity for. */
     boolean hasBacklog() {
-        return hasBacklog;
+        return !pending.isEmpty();
     }
 
-    /** Records that this node has released tasks that waited too long for a slot, so that tasks are due again. */
-    void onPrefetchReleased() {
-        hasBacklog = true;
+    /** Makes all names pending. */
+    void expectAnyName() {
+        pending.addAll(storedNames);
     }
 
     private Map<String, ClaimRequest.Claimable> claimable(Stream<TaskDefinition> tasks) {

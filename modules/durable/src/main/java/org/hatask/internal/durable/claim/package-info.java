@@ -11,6 +11,8 @@
  *   <li>A <em>round</em> is one poll. It consists of one or more claims.
  *   <li>To <em>prefetch</em> is to claim tasks for which no slot is free yet.
  *   <li>An <em>announcement</em> states that tasks of a name may be due. A <em>signal</em> carries it to another node.
+ *   <li>A name is <em>pending</em> from its announcement until a claim for it is not full. The regular poll, a full claim and a change
+ *       of the cluster make all names pending.
  * </ul>
  *
  * <h2>The algorithm</h2>
@@ -30,7 +32,8 @@
  *       While many names are due, their short tasks count together for the prefetch.
  *       The verdict on this node's health may reduce the capacity to one trial, or to zero.
  *   <li>A claim may return any mix of the requested names, so the least capacity among them limits its size. The poller therefore first
- *       claims for the names with the most capacity, and last for all remaining names.
+ *       claims for the pending names with the most capacity, and last for all remaining pending names. Any other name only joins a
+ *       claim that it does not make smaller. So a single task costs one claim, however the capacities of the names differ.
  *   <li>The store returns tasks by priority, and then by due time. Every fifth successful claim takes overdue tasks first, so that low
  *       priorities get starts too. The store skips the tasks whose {@code Avoidance} names this node, and the <em>barred</em> tasks, whose
  *       earlier attempts still hold half of their name's slots here.

@@ -24,7 +24,7 @@ class ClaimPacerTest {
             new ClaimPacer((action, delay) -> timers.put(now + delay, action), this::emptyRound, () -> now);
 
     private void emptyRound() {
-        var paused = pacer.startRound();
+        var paused = pacer.startRound(_ -> true);
         if (!paused.contains("a")) {
             claimMillis.add(now / MILLI);
             pacer.pause("a");
@@ -73,7 +73,7 @@ class ClaimPacerTest {
 
         pacer.resume(List.of("a"));
 
-        assertThat(pacer.startRound()).containsExactly("b");
+        assertThat(pacer.startRound(_ -> true)).containsExactly("b");
     }
 
     @Test

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.internal.cluster.Rate;
@@ -45,6 +46,9 @@ class ClaimPlannerTest {
             an order overrides no declaration         | a 2 30 order; b 2 0 order mustNotWait | none  | [a, b] 2
             a trial is one task                       | a 4 30 trial; b 4 0             | [b] 4       | [a, b] 1
             an excluded node claims nothing           | a 4 30 yield                    | none        | none
+            a drained name shrinks no claim           | a 4 30; b 4 0 drained           | none        | [a] 34+
+            a drained name joins a smaller claim      | a 2 0; b 4 0 drained            | none        | [a, b] 2
+            a drained name causes no claim            | a 0 0; b 4 0 drained            | none        | none
             """)
     void theCapacitiesDetermineTheClaims(String rule, String demands, String largest, String all) {
         assertThat(describe(demands, Selection.LARGEST, CEILING)).isEqualTo(largest);
@@ -76,13 +80,16 @@ class ClaimPlannerTest {
     }
 
     private Plan claim(String demands, int tasks) {
-        Plan plan = planner.plan(parse(demands), Selection.ALL, CEILING).orElseThrow();
+        Plan plan = planner.plan(parse(demands), _ -> true, Selection.ALL, CEILING)
+                .orElseThrow();
         planner.onClaimed(tasks, 0);
         return plan;
     }
 
     private String describe(String demands, Selection selection, int ceiling) {
-        return planner.plan(parse(demands), selection, ceiling)
+        Predicate<String> isPending = name ->
+                Stream.of(demands.split("; ")).anyMatch(text -> text.startsWith(name) && !text.endsWith("drained"));
+        return planner.plan(parse(demands), isPending, selection, ceiling)
                 .map(plan -> new TreeSet<>(plan.names()) + " " + plan.atMost() + (plan.prefetches() ? "+" : ""))
                 .orElse("none");
     }
