@@ -276,11 +276,17 @@ public @interface HaTask {
      * public void index(List&lt;Long&gt; ids) { ... }
      * </pre>
      *
-     * <p>Each call stays one stored task. A node joins the lists of tasks that are due, and never waits for more. If a
-     * joined run fails, each of its tasks runs again alone. {@link #timeout()} and {@link #slots()} apply to the run.
+     * <p>Each call stays one stored task. A node joins the lists of tasks that are due, and never waits for more.
+     * <b>If a joined run fails, each of its tasks runs again alone,</b> whatever {@link Retry#maxAttempts()} says.
      *
-     * <p>The method runs with the registered values of its callers, such as a tenant, but without their users and their
-     * MDC. It has no {@linkplain TaskContext#taskId() task id}, no steps and no checkpoints.
+     * <ul>
+     *   <li>{@link #timeout()}, {@link #slots()} and the method's other annotations apply to the run and its joined list.
+     *   <li>The method runs with the registered values of its callers, such as a tenant, but without their users and
+     *       their MDC.
+     *   <li>{@link TaskContext#taskId()}, steps and checkpoints throw, also in a run of one task.
+     *   <li>The startup fails with {@link NodeLoss#FAIL}, {@link #then()}, a {@link #limit()}, {@link TaskKey},
+     *       {@code @Scheduled}, {@code noRollbackFor}, {@code @PreFilter}, or a security rule that needs a user.
+     * </ul>
      */
     int bulk() default 0;
 

@@ -133,7 +133,11 @@ public interface TaskContext {
     /** Returns the {@linkplain HaTask#name() name} of the task. */
     String task();
 
-    /** Returns the id of the call. All attempts of a call have the same id, on every node. */
+    /**
+     * Returns the id of the call. All attempts of a call have the same id, on every node.
+     *
+     * @throws IllegalStateException if the task has {@link HaTask#bulk()}
+     */
     String taskId();
 
     /**
@@ -240,6 +244,7 @@ public interface TaskContext {
      * @param type the class of the saved value, or a superclass
      * @throws HaException if the saved value cannot be read as that type. If this exception ends the method, the task waits for a node
      *     that can read the value
+     * @throws IllegalStateException if the task has {@link HaTask#bulk()}
      */
     default <T> Optional<T> checkpoint(Class<T> type) {
         return Optional.empty();
@@ -256,7 +261,7 @@ public interface TaskContext {
      * @param value any value that a task could return; not null
      * @throws Error instead of an exception, if the task would start again, as for {@link #step(String, Class, TaskStep)}
      * @throws TaskStoreException if the value is too large, or if a task with {@link NodeLoss#FAIL} has lost its claim
-     * @throws IllegalStateException if the task is not durable
+     * @throws IllegalStateException if the task is not durable, or has {@link HaTask#bulk()}
      * @throws IllegalArgumentException if the value is null
      */
     default void saveCheckpoint(Object value) {
@@ -294,7 +299,8 @@ public interface TaskContext {
      * @param name identifies the step in its task, also across deployments; at most 200 characters. The console shows the name
      * @param type the class of the result, or a superclass
      * @return the result, which may be null
-     * @throws IllegalStateException before the step runs, if the task is not durable or is {@code @Transactional} as a whole, or if a step
+     * @throws IllegalStateException before the step runs, if the task is not durable, has {@link HaTask#bulk()} or is
+     *     {@code @Transactional} as a whole, or if a step
      *     of this name is running or has returned in this attempt. The name is free again after a rollback, after an enclosing step
      *     has thrown, and in the next try of a retry annotation
      * @throws IllegalArgumentException before the step runs, if the name is invalid or the type cannot be serialized

@@ -3,9 +3,12 @@ package com.example.accounts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.Retry;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.support.Extended;
@@ -17,11 +20,13 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.security.access.prepost.PreFilter;
 import org.springframework.security.authentication.AuthenticationCredentialsNotFoundException;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
@@ -114,6 +119,39 @@ class UserSettingsTest {
         }
     }
 
+    @PreAuthorize("hasRole('ADMIN')")
+    static class GuardedBulk {
+        @HaTask(delivery = Delivery.DURABLE, bulk = 10, retry = @Retry)
+        public void index(List<Long> ids) {}
+    }
+
+    static class FilteredBulk {
+        @HaTask(delivery = Delivery.DURABLE, bulk = 10, retry = @Retry)
+        @PreFilter("@acl.allows(filterObject)")
+        public void index(List<Long> ids) {}
+    }
+
+    @PreAuthorize("hasRole('ADMIN')")
+    static class PermittedBulk {
+
+        static final ScopedValue<String> TENANT = ScopedValue.newInstance();
+        static final CompletableFuture<String> SEEN = new CompletableFuture<>();
+
+        @HaTask(delivery = Delivery.DURABLE, bulk = 10, retry = @Retry)
+        @PreAuthorize("permitAll()")
+        public void index(List<Long> ids) {
+            SEEN.complete(SecurityContextHolder.getContext().getAuthentication() + " of " + TENANT.get());
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class Tenants {
+        @Bean
+        ScopedValue<String> tenant() {
+            return PermittedBulk.TENANT;
+        }
+    }
+
     static class OwnHolder implements SecurityContextHolderStrategy {
 
         private final ThreadLocal<SecurityContext> context = ThreadLocal.withInitial(SecurityContextImpl::new);
@@ -194,6 +232,26 @@ class UserSettingsTest {
                 .hasMessageContaining("has @PreAuthorize, but ha.security.propagate-user is false");
         assertThatThrownBy(() -> start("ha.security.propagate-user=true", Secured.class, Nightly.class))
                 .hasMessageContaining("has @Scheduled and @PreAuthorize");
+    }
+
+    @Test
+    void aTaskWithBulkMayHaveNoRuleThatNeedsAUserAndNoFilter() {
+        assertThatThrownBy(() -> start("ha.security.propagate-user=true", Secured.class, GuardedBulk.class))
+                .hasMessageContainingAll("has bulk and @PreAuthorize", "Move the rule");
+        assertThatThrownBy(() -> start("ha.security.propagate-user=true", Secured.class, FilteredBulk.class))
+                .hasMessageContaining("has bulk and @PreFilter");
+    }
+
+    @Test
+    void aTaskWithBulkRunsWithTheTenantButNotAsTheUserOfItsCaller() {
+        try (var context = start("ha.task-store.type=jdbc", Secured.class, PermittedBulk.class, Tenants.class)) {
+            SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken("ann", ""));
+
+            ScopedValue.where(PermittedBulk.TENANT, "ash")
+                    .run(() -> context.getBean(PermittedBulk.class).index(List.of(1L)));
+
+            assertThat(PermittedBulk.SEEN).succeedsWithin(TestNodes.TIMEOUT).isEqualTo("null of ash");
+        }
     }
 
     @Test

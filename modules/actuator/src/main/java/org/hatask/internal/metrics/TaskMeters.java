@@ -50,6 +50,7 @@ final class TaskMeters {
         CALLS("Calls as measured by the caller, including all attempts and backoff", "outcome"),
         ATTEMPTS("Attempts as measured by the calling node", "outcome", "where"),
         EXECUTIONS("Executions of the task method on this node", "outcome", "origin"),
+        BULK("Runs of a task with bulk on this node, each of which can join several tasks", "outcome"),
         RETRIES("Retries of calls, by the outcome of the previous attempt", "reason"),
         REFUSALS("Attempts that a node refused or that could not be sent", "reason"),
         REEXECUTIONS("Executions on this node that repeat an earlier attempt, including durable tasks");
@@ -73,24 +74,34 @@ final class TaskMeters {
     }
 
     void record(TaskMeter meter, long nanos, String... tagValues) {
+        recordEach(meter, 1, nanos, tagValues);
+    }
+
+    /** Records the duration once for each of several tasks. */
+    void recordEach(TaskMeter meter, int tasks, long nanos, String... tagValues) {
         Timer timer = find(timers, new MeterKey(meter, List.of(tagValues)), this::newTimer);
-        if (timer != null) {
+        for (int i = 0; timer != null && i < tasks; i++) {
             timer.record(nanos, TimeUnit.NANOSECONDS);
         }
     }
 
     void increment(TaskMeter meter, String... tagValues) {
+        add(meter, 1, tagValues);
+    }
+
+    void add(TaskMeter meter, int amount, String... tagValues) {
         Counter counter = find(counters, new MeterKey(meter, List.of(tagValues)), this::newCounter);
         if (counter != null) {
-            counter.increment();
+            counter.increment(amount);
         }
     }
 
     private Timer newTimer(MeterKey key) {
+        boolean isOfCaller = key.meter() == TaskMeter.CALLS || key.meter() == TaskMeter.ATTEMPTS;
         return Timer.builder("ha.task." + Meters.tag(key.meter()))
                 .description(key.meter().description)
                 .tags(tagsOf(key))
-                .serviceLevelObjectives(key.meter() == TaskMeter.EXECUTIONS ? new Duration[0] : BUCKETS)
+                .serviceLevelObjectives(isOfCaller ? BUCKETS : new Duration[0])
                 .register(registry.get());
     }
 

@@ -41,10 +41,18 @@ public final class TaskTimers implements TaskObserver {
     public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
         TaskMeters meters = meters(attempt.task());
         if (attempt.number() > 1) {
-            meters.increment(TaskMeter.REEXECUTIONS);
+            meters.add(TaskMeter.REEXECUTIONS, attempt.tasks());
         }
-        return (outcome, tookNanos) ->
-                meters.record(TaskMeter.EXECUTIONS, tookNanos, outcome.kind().name(), origin.name());
+        return (outcome, tookNanos) -> {
+            String kind = outcome.kind().name();
+            if (attempt.task().stored().bulk() > 0) {
+                meters.record(TaskMeter.BULK, tookNanos, kind);
+            }
+            // The tasks of a joined run that has not succeeded are counted when they run alone.
+            if (attempt.tasks() == 1 || outcome instanceof Outcome.Succeeded) {
+                meters.recordEach(TaskMeter.EXECUTIONS, attempt.tasks(), tookNanos, kind, origin.name());
+            }
+        };
     }
 
     private TaskMeters meters(TaskDefinition task) {

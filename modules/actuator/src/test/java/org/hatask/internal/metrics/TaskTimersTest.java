@@ -5,13 +5,18 @@ import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.Retry;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver;
+import org.hatask.internal.attempt.Trace;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
@@ -22,6 +27,9 @@ class TaskTimersTest {
     static class Desk {
         @HaTask
         public void task() {}
+
+        @HaTask(delivery = Delivery.DURABLE, bulk = 10, retry = @Retry)
+        public void index(List<Long> ids) {}
     }
 
     private static final Node NODE = aNode("n1", "i1").build();
@@ -64,6 +72,37 @@ class TaskTimersTest {
         assertThat(millis("ha.task.calls")).isEqualTo(31);
         assertThat(millis("ha.task.attempts")).isEqualTo(14);
         assertThat(millis("ha.task.executions")).isEqualTo(4);
+    }
+
+    private void runInBulk(int tasks, int number, Outcome outcome) {
+        Attempt attempt = Attempt.ofRun(
+                Tasks.of(Desk.class, "index"), "t1", number, Partition.CLUSTER, 0, 0, "n1", "", Trace.NONE, tasks);
+        timers.runStarted(attempt, TaskObserver.AttemptOrigin.DURABLE).finished(outcome, 4_000_000);
+    }
+
+    private long count(String timer, String outcome) {
+        return registry.get(timer).tag("outcome", outcome).timer().count();
+    }
+
+    @Test
+    void aJoinedRunCountsItsTasksAndIsTimedOnce() {
+        runInBulk(7, 2, new Outcome.Succeeded(null));
+
+        assertThat(count("ha.task.executions", "succeeded")).isEqualTo(7);
+        assertThat(registry.get("ha.task.executions").timer().mean(TimeUnit.MILLISECONDS))
+                .isEqualTo(4);
+        assertThat(registry.get("ha.task.reexecutions").counter().count()).isEqualTo(7);
+        assertThat(millis("ha.task.bulk")).isEqualTo(4);
+    }
+
+    @Test
+    void aTaskOfAFailedRunCountsAsFailedOnlyIfItHasRunAlone() {
+        Outcome failed = Outcome.Failed.of(new IllegalStateException());
+        runInBulk(7, 1, failed);
+        runInBulk(1, 2, failed);
+
+        assertThat(count("ha.task.executions", "failed")).isOne();
+        assertThat(count("ha.task.bulk", "failed")).isEqualTo(2);
     }
 
     @Test

@@ -134,6 +134,16 @@ public record Attempt(
                 tasks);
     }
 
+    /**
+     * Returns the outcome that each task of the attempt has. A joined run that has not succeeded only interrupts its tasks, which then
+     * run alone. So the run is no evidence against the tasks or the node.
+     */
+    public Outcome ofEachTask(Outcome outcome) {
+        return tasks == 1 || outcome instanceof Outcome.Succeeded
+                ? outcome
+                : Outcome.Unknown.interrupted("the joined run has not succeeded");
+    }
+
     /** Describes the deadline for messages, as in {@code its timeout of 1m30s}. */
     public String deadlineText() {
         return inheritsDeadline ? "the deadline of the calling task" : "its timeout of " + Durations.format(timeout);

@@ -47,7 +47,13 @@ public record StoredSettings(
                 retention,
                 then(task),
                 taskName(task, override.onFailure(), annotation.onFailure()),
-                annotation.bulk());
+                bulk(task));
+    }
+
+    static int bulk(TaskMethod task) {
+        int bulk = task.annotation().bulk();
+        task.check("bulk", bulk, bulk >= 0 && bulk <= MAX_BULK, "between 0 and " + MAX_BULK);
+        return bulk;
     }
 
     /** Returns the task that follows the batch, or null if the task is no parent. */

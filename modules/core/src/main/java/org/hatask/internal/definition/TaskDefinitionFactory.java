@@ -264,6 +264,8 @@ public final class TaskDefinitionFactory {
                             + " method with the old name, such as @HaTask(name = \"" + task.name() + "\").");
         }
         Signature signature = Signature.read(task, format);
+        RetrySettings retry = RetrySettings.read(task, defaults);
+        new BulkCheck(task).check(signature, retry);
         Role role = roles.apply(task.declaredRole());
         Placement placement = Placement.read(task, signature.resultType(), role, defaultBalance, partitions);
         FlowSettings flow = new FlowDeclaration(task).read(role);
@@ -273,7 +275,7 @@ public final class TaskDefinitionFactory {
                 task.annotation().delivery(),
                 placement,
                 flow,
-                RetrySettings.read(task, defaults),
+                retry,
                 DirectSettings.read(task, defaults, flow.isOrdered()),
                 StoredSettings.read(task),
                 new ScheduleDeclaration(task).read(expressions));

@@ -62,13 +62,13 @@ public final class TaskCounter {
             this.task = task;
         }
 
-        void addSuccess(long tookNanos, long now) {
+        void addSuccess(int tasks, long tookNanos, long now) {
             if (allSuccesses++ % SUCCESSES_PER_PERIOD == 0) {
                 longestInLastPeriodNanos = longestNanos;
                 longestNanos = 0;
             }
             longestNanos = Math.max(longestNanos, tookNanos);
-            successes++;
+            successes += tasks;
             lastSuccessAt = now;
             timeoutsSinceSuccess = 0;
         }
@@ -154,7 +154,7 @@ public final class TaskCounter {
                 : null;
         synchronized (this) {
             switch (outcome) {
-                case Outcome.Succeeded _ -> tally(attempt).addSuccess(tookNanos, now);
+                case Outcome.Succeeded _ -> tally(attempt).addSuccess(attempt.tasks(), tookNanos, now);
                 case Outcome.Failed _ when how != null -> tally(attempt).addFailure(attempt, how);
                 case Outcome.Unknown unknown
                 when unknown.timedOut() && isUncounted(attempt) ->
@@ -187,8 +187,10 @@ public final class TaskCounter {
             List<StartedAttempt> running, Predicate<TaskDefinition> isDue, Predicate<TaskDefinition> isSole, long now) {
         for (StartedAttempt started : running) {
             Tally tally = tally(started.attempt());
-            // An attempt that ignores its interrupt may never report its timeout.
-            if (now - started.attempt().deadlineNanos() >= 0 && isUncounted(started.attempt())) {
+            // An attempt that ignores its interrupt may never report its timeout. A joined run fails no task.
+            if (now - started.attempt().deadlineNanos() >= 0
+                    && isUncounted(started.attempt())
+                    && started.attempt().tasks() == 1) {
                 tally.addTimeout(started.attempt());
             }
         }

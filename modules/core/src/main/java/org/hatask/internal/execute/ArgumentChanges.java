@@ -1,7 +1,9 @@
 package org.hatask.internal.execute;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -54,7 +56,14 @@ public final class ArgumentChanges {
             return call;
         }
         TaskCheck check = checks.computeIfAbsent(task.name(), n -> new TaskCheck(task, codec));
-        return check.hasBudget() ? () -> check.run(arguments, call) : call;
+        return check.hasBudget() ? () -> check.run(watched(task, arguments), call) : call;
+    }
+
+    /** The list of a task with {@code bulk} belongs to the run, which may sort it. A copy shows only the changes of the items. */
+    private static @Nullable Object[] watched(TaskDefinition task, @Nullable Object[] arguments) {
+        return task.stored().bulk() > 0 && arguments[0] instanceof List<?> items
+                ? new Object[] {new ArrayList<>(items)}
+                : arguments;
     }
 
     private static boolean areImmutable(TaskCodec codec, @Nullable Object[] arguments) {

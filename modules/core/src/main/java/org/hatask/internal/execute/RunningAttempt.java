@@ -39,6 +39,8 @@ import org.springframework.util.ClassUtils;
  */
 final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
+    private static final String RECORD_ITEMS = "Record the finished items in your own data";
+
     private final Attempt attempt;
     private final ArgumentSource arguments;
     private final Mastership mastership;
@@ -226,7 +228,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Returns the context in which to log the attempt's failure. */
     LogContext logContext() {
         LogContext context = logContext;
-        return context != null ? context : LogContext.of(task(), taskId(), attempt());
+        return context != null ? context : LogContext.of(task(), attempt.taskId(), attempt());
     }
 
     /** See {@link Journal#holdsLimit}. */
@@ -405,7 +407,17 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     @Override
     public String taskId() {
+        refuseInBulk("task id", "Give each item an id of its own, for example as the idempotency key of a request");
         return attempt.taskId();
+    }
+
+    /** Also throws in a run of one task, so that a test without load shows the mistake. */
+    private void refuseInBulk(String feature, String remedy) {
+        if (attempt.task().stored().bulk() > 0) {
+            throw new IllegalStateException("Task " + task() + " has bulk, so it has no " + feature
+                    + ": a run joins several tasks, and the next attempt can have other items. " + remedy
+                    + ", or remove bulk.");
+        }
     }
 
     @Override
@@ -453,11 +465,13 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     @Override
     public <T> Optional<T> checkpoint(Class<T> type) {
+        refuseInBulk("checkpoint", RECORD_ITEMS);
         return journal == null ? Optional.empty() : journal.checkpoint(type);
     }
 
     @Override
     public void saveCheckpoint(Object value) {
+        refuseInBulk("checkpoint", RECORD_ITEMS);
         progressNanos = nanoTime.getAsLong();
         if (journal == null) {
             TaskContext.super.saveCheckpoint(value);
@@ -474,6 +488,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // The result is that of the step, or was read as the type.
     public <T extends @Nullable Object> T step(String name, Class<@NonNull T> type, TaskStep<T> step) {
+        refuseInBulk("steps", RECORD_ITEMS);
         if (journal == null) {
             throw new IllegalStateException("Step '" + name + "' is not run, because task " + task()
                     + " is not durable. Annotate the task with @HaTask(delivery = DURABLE).");

@@ -70,6 +70,11 @@ public final class RunningAttempts {
         }
     }
 
+    /** Works like {@link TaskContext#taskId()}, but returns the id of the run's first task for a task with {@code bulk}. */
+    public static String idOf(TaskContext context) {
+        return context instanceof RunningAttempt attempt ? attempt.details().taskId() : context.taskId();
+    }
+
     /** Returns the live set, which the caller must not change. */
     Set<RunningAttempt> all() {
         return runningAttempts;
@@ -77,7 +82,7 @@ public final class RunningAttempts {
 
     void add(RunningAttempt runningAttempt) {
         attemptsById.merge(
-                runningAttempt.taskId(),
+                runningAttempt.details().taskId(),
                 List.of(runningAttempt),
                 (old, added) -> Stream.concat(old.stream(), added.stream()).toList());
         runningAttempts.add(runningAttempt);
@@ -86,7 +91,7 @@ public final class RunningAttempts {
     /** Removes the attempt, and then publishes its outcome. */
     void finish(RunningAttempt runningAttempt, Outcome outcome) {
         runningAttempts.remove(runningAttempt);
-        attemptsById.computeIfPresent(runningAttempt.taskId(), (id, old) -> {
+        attemptsById.computeIfPresent(runningAttempt.details().taskId(), (id, old) -> {
             List<RunningAttempt> rest = new ArrayList<>(old);
             rest.remove(runningAttempt);
             return rest.isEmpty() ? null : rest;
@@ -277,14 +282,15 @@ public final class RunningAttempts {
     public void reportLongRun(String task, @Nullable String taskId) {
         runningAttempts.stream()
                 .filter(attempt -> attempt.task().equals(task)
-                        && (taskId == null || attempt.taskId().equals(taskId)))
+                        && (taskId == null || attempt.details().taskId().equals(taskId)))
                 .min(OLDEST_FIRST)
                 .ifPresent(attempt ->
                         logStack(attempt, "takes unusually long. If that is normal, set the task's slowAfter"));
     }
 
     private void logStack(RunningAttempt attempt, String problem) {
-        if (reportThrottle.allows(attempt.task() + " " + problem, attempt.taskId(), nanoTime.getAsLong())) {
+        if (reportThrottle.allows(
+                attempt.task() + " " + problem, attempt.details().taskId(), nanoTime.getAsLong())) {
             log.warn(
                     "Task {} {}{}",
                     attempt.details(),
@@ -412,8 +418,8 @@ public final class RunningAttempts {
             }
         }
         return youngestFirst.stream()
-                .map(runningAttempt ->
-                        new AttemptSummary(runningAttempt.task(), runningAttempt.taskId(), runningAttempt.age()))
+                .map(runningAttempt -> new AttemptSummary(
+                        runningAttempt.task(), runningAttempt.details().taskId(), runningAttempt.age()))
                 .sorted(Comparator.comparing(AttemptSummary::age).reversed())
                 .toList();
     }

@@ -97,7 +97,7 @@ public final class StopCallbacks {
                     "Task {} ({}) was stopped, but a resource that it passed to closeOnStop could not be closed."
                             + " The task may keep running. Check the close method that the stack trace shows",
                     context.task(),
-                    context.taskId(),
+                    RunningAttempts.idOf(context),
                     e);
         }
     }

@@ -457,7 +457,7 @@ public final class TaskExecutor implements AutoCloseable {
         // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
         boolean timedOut = outcome instanceof Outcome.Cancelled
                 && runningAttempt.remaining().compareTo(attempt.timeout().dividedBy(10)) < 0;
-        Outcome reported = timedOut ? new Outcome.Unknown("the caller timed out", true) : outcome;
+        Outcome reported = attempt.ofEachTask(timedOut ? new Outcome.Unknown("the caller timed out", true) : outcome);
         if ((reported instanceof Outcome.Failed failed && !failed.isCausedBy(SnoozeException.class))
                 || (reported instanceof Outcome.Unknown unknown && unknown.timedOut())) {
             attempts.recordFailure(runningAttempt.task());

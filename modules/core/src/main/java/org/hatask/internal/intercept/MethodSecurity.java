@@ -32,6 +32,7 @@ public final class MethodSecurity {
 
     private static final String PACKAGE = "org.springframework.security.";
     private static final String ROLES_ALLOWED = "jakarta.annotation.security.RolesAllowed";
+    private static final String PRE_FILTER = PACKAGE + "access.prepost.PreFilter";
     private static final List<String> EXPRESSION_RULES =
             List.of(PACKAGE + "access.prepost.PreAuthorize", PACKAGE + "access.prepost.PostAuthorize");
 
@@ -62,6 +63,9 @@ public final class MethodSecurity {
     public static void requireUsers(
             ListableBeanFactory beans, Collection<TaskDefinition> tasks, boolean propagatesUser) {
         for (TaskDefinition task : tasks) {
+            if (task.stored().bulk() > 0) {
+                requireNoUserInBulk(beans, task);
+            }
             String rule = task.schedule().isDeclared() || !propagatesUser ? findRuleThatNeedsUser(beans, task) : null;
             if (rule != null && task.schedule().isDeclared()) {
                 throw new InvalidTaskException(
@@ -76,6 +80,22 @@ public final class MethodSecurity {
                                 + " The task has no user, so every call would be denied.",
                         "Remove the property, or move the rule to the method that calls the task.");
             }
+        }
+    }
+
+    /** A filter is refused whatever its expression, because the tasks of dropped items would succeed without an error. */
+    private static void requireNoUserInBulk(ListableBeanFactory beans, TaskDefinition task) {
+        Method method = task.signature().method();
+        Class<?> type = typeOf(beans, task);
+        String rule = find(PRE_FILTER, method, type).isPresent() && isSecured(beans, method, type)
+                ? "@PreFilter"
+                : findRuleThatNeedsUser(beans, task);
+        if (rule != null) {
+            throw new InvalidTaskException(
+                    "Task '" + task + "' has bulk and " + rule + ". A run joins the calls of different users and has no"
+                            + " user itself, so the rule cannot be applied.",
+                    "Move the rule to the method that calls the task, or remove bulk. If @PreAuthorize is on the class,"
+                            + " override it on the method with @PreAuthorize(\"permitAll()\").");
         }
     }
 
@@ -99,10 +119,15 @@ public final class MethodSecurity {
     /** Returns the name of an enabled annotation that denies a call without a user, or null. */
     static @Nullable String findRuleThatNeedsUser(ListableBeanFactory beans, TaskDefinition task) {
         Method method = task.signature().method();
-        Class<?> type = ClassUtils.getUserClass(Objects.requireNonNullElse(
-                beans.getType(task.signature().beanName(), false), method.getDeclaringClass()));
+        Class<?> type = typeOf(beans, task);
         String rule = findRuleThatNeedsUser(method, type);
         return rule != null && isSecured(beans, method, type) ? "@" + ClassUtils.getShortName(rule) : null;
+    }
+
+    private static Class<?> typeOf(ListableBeanFactory beans, TaskDefinition task) {
+        return ClassUtils.getUserClass(Objects.requireNonNullElse(
+                beans.getType(task.signature().beanName(), false),
+                task.signature().method().getDeclaringClass()));
     }
 
     private static boolean isSecured(ListableBeanFactory beans, Method method, Class<?> type) {

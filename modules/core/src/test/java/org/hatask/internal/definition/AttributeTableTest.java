@@ -65,6 +65,8 @@ class AttributeTableTest {
                     "- - - - - - + + +",
                     "limit",
                     MergedAnnotation.of(Limit.class, Map.of("concurrency", 1)).synthesize()),
+            // No kind takes a list. BulkCheckTest has the accepted declarations.
+            new Row("- - - - - - - - -", "bulk", 10),
             new Row("- - - - - - + + +", "priority", 5),
             new Row("- - - - - - + + +", "onFailure", "alert"),
             new Row("- - - - - - + + +", "retention", "1d"),

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.Retry;
 import org.hatask.internal.definition.TaskDefinition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -28,6 +30,9 @@ class ArgumentChangesTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void store(List<String> basket, int count) {}
+
+        @HaTask(delivery = Delivery.DURABLE, bulk = 10, retry = @Retry)
+        public void weigh(List<int[]> parcels) {}
 
         @HaTask
         public CompletableFuture<Void> putLater(List<String> basket) {
@@ -73,6 +78,23 @@ class ArgumentChangesTest {
                 .call();
 
         assertThat(output).contains("Pass an id").doesNotContain("Return the modified value");
+    }
+
+    @Test
+    void aTaskWithBulkMaySortItsListButNotModifyAnItem(CapturedOutput output) throws Exception {
+        TaskDefinition weigh = Tasks.of(Desk.class, "weigh");
+        List<int[]> parcels = new ArrayList<>(List.of(new int[] {2}, new int[] {1}));
+        changes.watch(weigh, new Object[] {parcels}, () -> {
+                    parcels.sort(Arrays::compare);
+                    return null;
+                })
+                .call();
+        assertThat(output).doesNotContain("modifies its argument");
+
+        changes.watch(weigh, new Object[] {parcels}, () -> parcels.getFirst()[0]++)
+                .call();
+
+        assertThat(output).contains("modifies its argument 'parcels'");
     }
 
     @Test

@@ -7,6 +7,7 @@ import org.hatask.TaskContext;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.durable.transaction.TransactionResult;
+import org.hatask.internal.execute.RunningAttempts;
 
 /** Ties the application's {@linkplain TaskCommands commands} to its open transaction. {@link HaTasks} describes them. Stateless. */
 record ApplicationCommands(TaskStoreAccess access, CurrentMode mode, TaskReads reads, TaskCommands commands) {
@@ -17,7 +18,7 @@ record ApplicationCommands(TaskStoreAccess access, CurrentMode mode, TaskReads r
             throw new IllegalStateException(reason);
         });
         // The transaction of a cancelled task cannot commit, so it could never store its own cancellation.
-        String ownId = TaskContext.find().map(TaskContext::taskId).orElse(null);
+        String ownId = TaskContext.find().map(RunningAttempts::idOf).orElse(null);
         if (taskId.equals(ownId) || !Transaction.isOpen() || !access.store().joinsTransaction()) {
             return commands.cancel(taskId).isPresent();
         }

@@ -103,6 +103,9 @@ class MetricsTest {
                 REPORTS_MAY_FINISH.await();
             }
         }
+
+        @HaTask(delivery = Delivery.DURABLE, role = Role.MASTER, bulk = 10, retry = @Retry)
+        public void index(List<Long> ids) {}
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -498,11 +501,20 @@ class MetricsTest {
         }
         // With three attempts on two nodes, one of the retries runs on the calling node.
         desk("n1").flaky("x");
+        runTaskWithBulk();
         anUnknownOutcomeIsDistinguishedFromAFailure();
         activeAndRefusedCallsAreShown();
         await().untilAsserted(() -> assertThat(meters())
-                .contains("ha.task.reexecutions", "ha.task.refusals", "ha.task.retries", "ha.link.round.trip"));
+                .contains("ha.task.reexecutions", "ha.task.refusals", "ha.task.retries", "ha.link.round.trip")
+                .contains("ha.task.bulk"));
         provoked = true;
+    }
+
+    /** Waits until the cached counts include the task, because other tests compare these counts. */
+    private static void runTaskWithBulk() {
+        Scrape before = await().until(() -> scrape("n1"), counted -> !Double.isNaN(counted.sum("ha_durable_tasks")));
+        desk("n1").index(List.of(1L));
+        await().until(() -> grown(before, scrape("n1"), "ha_durable_tasks", "state=succeeded") > 0);
     }
 
     private static double grown(Scrape before, Scrape after, String name, String... labels) {

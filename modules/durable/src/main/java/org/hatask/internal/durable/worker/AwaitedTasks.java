@@ -14,6 +14,7 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.RunningAttempts;
 import org.hatask.internal.execute.TaskExecutor;
 
 /**
@@ -40,7 +41,7 @@ public final class AwaitedTasks {
     @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
     public <T> CompletableFuture<T> register(String childId, CompletableFuture<T> result) {
         TaskContext.find().ifPresent(parent -> {
-            waits.put(result, new Wait(parent.taskId(), childId));
+            waits.put(result, new Wait(RunningAttempts.idOf(parent), childId));
             result.whenComplete((value, error) -> waits.remove(result));
         });
         return result;
