@@ -51,7 +51,7 @@ public record StoredSettings(
     }
 
     static int bulk(TaskMethod task) {
-        int bulk = task.annotation().bulk();
+        int bulk = requireNonNullElse(task.override().bulk(), task.annotation().bulk());
         task.check("bulk", bulk, bulk >= 0 && bulk <= MAX_BULK, "between 0 and " + MAX_BULK);
         return bulk;
     }

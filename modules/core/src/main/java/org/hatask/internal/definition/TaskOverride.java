@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param slots how many direct calls, and how many stored tasks, of this name a node runs at a time. The annotation's
  *     default, 0, leaves that to ha.executor.threads and ha.durable.slots
  * @param retention how long finished tasks of this name are kept. Defaults to ha.durable.retention
+ * @param bulk how many durable tasks one run may join, up to 100. The annotation's default, 0, runs each task alone
  */
 public record TaskOverride(
         @Nullable Role role,
@@ -50,11 +51,12 @@ public record TaskOverride(
         @Nullable String then,
         @Nullable String onFailure,
         @Nullable Integer slots,
-        @Nullable Duration retention) {
+        @Nullable Duration retention,
+        @Nullable Integer bulk) {
 
     /** Overrides nothing. */
     static final TaskOverride NONE = new TaskOverride(
-            null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
+            null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
 
     /**
      * The configured name of a {@link org.hatask.Limit}.

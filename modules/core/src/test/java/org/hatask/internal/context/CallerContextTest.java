@@ -118,6 +118,36 @@ class CallerContextTest {
     }
 
     @Test
+    void theRegisteredValuesOfAStoredContextAreThoseOfASchedule() {
+        TENANT.set(new Tenant("ash"));
+        REGION.set("north");
+        String ofSchedule = context.captureValues("work");
+        MDC.put("request", "r1");
+        String ofAnn = stored("ann", new Tenant("ash"));
+        REGION.set("north");
+        String withoutUser = stored(null, new Tenant("ash"));
+
+        assertThat(context.registeredValues(ofAnn)).isEqualTo(ofSchedule);
+        assertThat(context.registeredValues(withoutUser)).isEqualTo(ofSchedule);
+        context.restoreFromStore(WORK, context.registeredValues(ofAnn));
+        assertThat(describeThread()).isEqualTo("null of Tenant[id=ash] in north for null");
+    }
+
+    @Test
+    void theRegisteredValuesAreEmptyForOnlyAUserOrAnMdc() {
+        assertThat(context.registeredValues(stored("ann", null))).isEmpty();
+        MDC.put("request", "r1");
+        assertThat(context.registeredValues(stored("ann", null))).isEmpty();
+    }
+
+    @Test
+    void theRegisteredValuesOfAnUnreadableTextAreThatText() {
+        for (String text : List.of("{", "[1]\tann", "{\"tenant\":\"" + "ü".repeat(5000) + "\"}")) {
+            assertThat(context.registeredValues(text)).isEqualTo(text);
+        }
+    }
+
+    @Test
     void aMergedContextThatIsTooLongIsRejected() {
         REGION.set("x".repeat(5000));
         String submitter = stored(null, null);

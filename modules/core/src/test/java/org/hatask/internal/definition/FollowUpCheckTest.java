@@ -58,7 +58,7 @@ class FollowUpCheckTest {
                     task,
                     new TaskOverride(
                             null, null, null, null, null, null, null, null, null, null, null, null, then, onFailure,
-                            null, null));
+                            null, null, null));
         }
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text.replace("${close}", "close"),

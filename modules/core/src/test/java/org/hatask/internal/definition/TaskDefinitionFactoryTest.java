@@ -137,6 +137,7 @@ class TaskDefinitionFactoryTest {
                 null,
                 null,
                 null,
+                null,
                 null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text.replace("${desk.timeout}", "7s"),
@@ -694,6 +695,7 @@ class TaskDefinitionFactoryTest {
                 null,
                 null,
                 null,
+                null,
                 null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text,
@@ -966,7 +968,7 @@ class TaskDefinitionFactoryTest {
     @Test
     void configurationGivesTheTasksOfAGroupBackToTheClustersMaster() {
         TaskOverride withoutGroup = new TaskOverride(
-                null, "", null, null, null, null, null, null, null, null, null, null, null, null, null, null);
+                null, "", null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text,
                 Tasks.DEFAULTS,

@@ -6,11 +6,14 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
+import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.Retry;
 import org.hatask.SnoozeException;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.Trace;
+import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.WorkReport.Counts;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.RunningAttempts.StartedAttempt;
@@ -41,6 +44,9 @@ class TaskCounterTest {
 
         @HaTask(slowAfter = "5m")
         public void export() {}
+
+        @HaTask(delivery = Delivery.DURABLE, bulk = 10, retry = @Retry, timeout = "1s")
+        public void index(List<Long> ids) {}
     }
 
     private TaskDefinition task = Tasks.of(Desk.class, "price");
@@ -81,6 +87,18 @@ class TaskCounterTest {
         assertThat(endRound(List.of()))
                 .isEqualTo(new Counts(2, 2, 1, 0, false, "keeps failing with java.lang.IllegalStateException"));
         assertThat(endRound(List.of())).isEqualTo(Counts.NONE);
+    }
+
+    @Test
+    void aJoinedRunCountsTheSuccessOfEachTaskButNoTimeout() {
+        task = Tasks.of(Desk.class, "index");
+        Attempt joined = Attempt.ofRun(task, "id", 1, Partition.CLUSTER, 0, now, "n1", "", Trace.NONE, 7);
+        counter.recordRun(joined, new Outcome.Succeeded(null), 0, now);
+        Duration time = Duration.ofSeconds(2);
+        now += time.toNanos();
+
+        assertThat(endRound(List.of(new StartedAttempt(joined, time, time))))
+                .isEqualTo(new Counts(7, 0, 0, 0, false, null));
     }
 
     static Stream<Exception> answers() {
