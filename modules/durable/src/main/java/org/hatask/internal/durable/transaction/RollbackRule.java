@@ -20,7 +20,8 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
 
 /**
  * Rolls back a failed attempt after every exception that {@code noRollbackFor} does not name. Spring commits after a checked exception,
- * so the next attempt would repeat the changes. A stopped attempt always rolls back, because the method has not chosen its end. This class
+ * so the next attempt would repeat the changes. A stopped attempt always rolls back, because the method has not chosen its end. So does
+ * a run of joined tasks, which then run again. This class
  * is loaded only if the application has spring-tx.
  */
 final class RollbackRule {
@@ -86,7 +87,7 @@ final class RollbackRule {
         Class<?> type = target == null ? null : AopUtils.getTargetClass(target);
         TransactionAttribute declared =
                 source == null ? null : source.getTransactionAttribute(invocation.getMethod(), type);
-        if (declared != null && !declared.rollbackOn(failure) && (call.isStopped() || !isExempt(declared, failure))) {
+        if (declared != null && !declared.rollbackOn(failure) && (call.isStopped() || call.attempt().tasks() > 1 || !isExempt(declared, failure))) {
             TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
         }
     }
