@@ -316,12 +316,16 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
 
     /**
      * Only the syntax for several tables allows an index hint. If a secondary index has all columns of the conditions, the database scans
-     * a small table despite the hint. So the statement also names a column that is in no index.
+     * a small table despite the hint.
      */
     @Override
+    public String deleteByPrimaryKey(String table) {
+        return "DELETE " + table + " FROM " + table + " {primaryKey}";
+    }
+
+    @Override
     public void deleteTasks(SqlSession session, String table, List<String> ids) throws SQLException {
-        String delete =
-                "DELETE %1$s FROM %1$s {primaryKey} WHERE id IN (:ids) AND claim_no IS NOT NULL".formatted(table);
+        String delete = deleteByPrimaryKey(table) + " WHERE id IN (:ids) AND claim_no IS NOT NULL";
         for (List<String> part : SqlSession.partition(ids)) {
             session.update(delete, Map.of("ids", part));
         }

@@ -130,17 +130,13 @@ public final class PostgreSqlDialect
 
     @Override
     public Scope idleLimit(Connection connection, int seconds) {
-        return new Scope(List.of(setIdleTimeout(seconds)), List.of());
+        return new Scope(List.of("SET LOCAL idle_in_transaction_session_timeout = '" + seconds + "s'"), List.of());
     }
 
     /** PgBouncer may pass the session to the application. */
     @Override
     public boolean setsIsolationPerTransaction() {
         return true;
-    }
-
-    private static String setIdleTimeout(int seconds) {
-        return "SET LOCAL idle_in_transaction_session_timeout = '" + seconds + "s'";
     }
 
     @Override
@@ -377,14 +373,11 @@ public final class PostgreSqlDialect
         return columns + ", set_config('idle_in_transaction_session_timeout', '" + seconds + "s', TRUE)";
     }
 
-    /**
-     * PostgreSQL would scan a small table. It would then reject one of any two SERIALIZABLE tasks that overlap, and keep that plan when the
-     * table grows. Scans are allowed again for the deferred triggers of the application. The driver sends all this in one round trip.
-     */
+    /** The driver sends the three statements in one round trip. */
     @Override
     public String inTaskTransaction(String statement, int idleSeconds) {
-        return setIdleTimeout(idleSeconds) + "; SET LOCAL enable_seqscan = off; " + statement
-                + "; SET LOCAL enable_seqscan TO DEFAULT";
+        return TaskTransactionSettings.change(idleSeconds) + statement + "; SELECT WHERE NOT "
+                + TaskTransactionSettings.RESTORE;
     }
 
     @Override

@@ -42,37 +42,14 @@ final class PostgreSqlWrites implements WriteStrategy {
             .map(Column::named)
             .toList();
 
-    /**
-     * Turns the array parameters into the table {@code s}, and moves its tasks to the history. The subqueries hide the length of the
-     * arrays, because PostgreSQL would plan the statement again for each short array.
-     */
-    private static final String SUCCEED = """
-            WITH held AS (
-                SELECT %s FROM (SELECT %s) s, LATERAL (
-                    SELECT * FROM {tasks}
-                    WHERE id = s.id AND CASE WHEN claim_no = s.claim_no AND last_node_id = s.last_node_id
-                        AND state = 'RUNNING' AND NOT cancel_requested THEN TRUE ELSE FALSE END FOR UPDATE SKIP LOCKED) t),
-            deleted AS (DELETE FROM {tasks} WHERE id = ANY (ARRAY(SELECT id FROM held)))
-            INSERT INTO {history} ({columns}) SELECT * FROM held RETURNING id
-            """.formatted(
-            succeededRow("s."),
-            Column.join(SUCCESS_COLUMNS, column -> "unnest((SELECT " + array(column) + ")) AS " + column.name()));
+    private static final String SUCCEED = moveToHistory("FOR UPDATE SKIP LOCKED") + "RETURNING id";
 
-    /**
-     * Has the settings of {@link PostgreSqlDialect#inTaskTransaction}, but applies two of them in {@code RETURNING}, which saves two
-     * statements for each task. Without a result, the transaction has locked no task, and rolls back.
-     *
-     * <p>The result must have a fixed size. From the sixth execution, the driver sends a statement in a round trip of its own if it returns
-     * text and has a parameter without a type, such as a time that is null.
-     */
-    private static final Sql SUCCEED_IN_TASK_TRANSACTION = new Sql(d -> """
-            SET LOCAL enable_seqscan = off;
-            WITH ended AS (%s RETURNING *) INSERT INTO {history} ({columns}) SELECT %s FROM ended t
-            RETURNING CONCAT(%s) <> ''
-            """.formatted(
-                    JdbcTaskTransaction.DELETE.in(d),
-                    succeededRow(":"),
-                    d.withIdleLimit("set_config('enable_seqscan', NULL, TRUE)", JdbcTaskTransaction.IDLE_SECONDS)));
+    private static final String SUCCEED_ALL_IN_TASK_TRANSACTION = inTaskTransaction(moveToHistory("FOR UPDATE"));
+
+    /** One task needs no arrays, and no separate lock that keeps an order. */
+    private static final String SUCCEED_ONE_IN_TASK_TRANSACTION = inTaskTransaction("""
+            WITH ended AS (DELETE FROM {tasks} WHERE %s RETURNING *) INSERT INTO {history} ({columns}) SELECT %s FROM ended t
+            """.formatted(isHeld(":"), succeededRow(":")));
 
     private static final String SAVE_CHECKPOINTS = withHeldEntries("FOR UPDATE SKIP LOCKED") + """
             INSERT INTO {checkpoints} (cluster, id, content, children, encryption_key, advanced_by, changed_at)
@@ -91,6 +68,40 @@ final class PostgreSqlWrites implements WriteStrategy {
             + ", checkpoint_no = {checkpoints}.checkpoint_no + 1 RETURNING checkpoint_no");
 
     private static final String INSERT_BATCH = BatchTable.INSERT + " ON CONFLICT (id) DO NOTHING";
+
+    /**
+     * Turns the array parameters into the table {@code s}, locks its tasks in that order, and moves them to the history. The subqueries
+     * hide the length of the arrays, because PostgreSQL would plan the statement again for each short array.
+     */
+    private static String moveToHistory(String lock) {
+        String elements =
+                Column.join(SUCCESS_COLUMNS, column -> "unnest((SELECT " + array(column) + ")) AS " + column.name());
+        return """
+                WITH held AS (SELECT %s FROM (SELECT %s) s, LATERAL (SELECT * FROM {tasks} WHERE %s %s) t),
+                deleted AS (DELETE FROM {tasks} WHERE id = ANY (ARRAY(SELECT id FROM held)))
+                INSERT INTO {history} ({columns}) SELECT * FROM held
+                """.formatted(succeededRow("s."), elements, isHeld("s."), lock);
+    }
+
+    /** Returns the condition that a task may succeed under the claim whose values have the given prefix. */
+    private static String isHeld(String prefix) {
+        return """
+                id = %1$sid AND CASE WHEN claim_no = %1$sclaim_no AND last_node_id = %1$slast_node_id
+                    AND state = 'RUNNING' AND NOT cancel_requested THEN TRUE ELSE FALSE END
+                """.formatted(prefix);
+    }
+
+    /**
+     * Works like {@link PostgreSqlDialect#inTaskTransaction}, but restores the settings in {@code RETURNING}, which saves a statement. The
+     * result has a row for each task. Without a row, the transaction rolls back.
+     *
+     * <p>A row must have a fixed size. From the sixth execution, the driver sends a statement in a round trip of its own if it returns text
+     * and has a parameter without a type, such as a time that is null.
+     */
+    private static String inTaskTransaction(String insert) {
+        return TaskTransactionSettings.change(JdbcTaskTransaction.IDLE_SECONDS) + insert + "RETURNING (SELECT "
+                + TaskTransactionSettings.RESTORE + ")";
+    }
 
     /** Turns the array parameters into the rows of the entries whose claims still hold. */
     private static String withHeldEntries(String lockOnTasks) {
@@ -156,17 +167,26 @@ final class PostgreSqlWrites implements WriteStrategy {
     @Override
     public Set<String> succeed(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted)
             throws SQLException {
-        List<Map<String, Object>> rows = tasks.stream()
-                .map(task -> Column.values(SUCCESS_COLUMNS, task, encrypted))
-                .toList();
-        return Set.copyOf(session.query(SUCCEED, arrays(SUCCESS_COLUMNS, rows), row -> row.getString("id")));
+        return Set.copyOf(session.query(SUCCEED, successArrays(tasks, encrypted), row -> row.getString("id")));
     }
 
     @Override
-    public boolean succeedInTaskTransaction(SqlSession session, TaskRecord task, EncryptedColumns encrypted)
+    public boolean succeedInTaskTransaction(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted)
             throws SQLException {
-        return session.withCachedPlans()
-                .exists(SUCCEED_IN_TASK_TRANSACTION.in(session), Column.values(SUCCESS_COLUMNS, task, encrypted));
+        SqlSession cached = session.withCachedPlans();
+        if (tasks.size() == 1) {
+            return cached.exists(
+                    SUCCEED_ONE_IN_TASK_TRANSACTION, Column.values(SUCCESS_COLUMNS, tasks.getFirst(), encrypted));
+        }
+        List<Boolean> moved = cached.query(SUCCEED_ALL_IN_TASK_TRANSACTION, successArrays(tasks, encrypted), _ -> true);
+        return moved.size() == tasks.size();
+    }
+
+    private static Map<String, Object> successArrays(List<TaskRecord> tasks, EncryptedColumns encrypted) {
+        List<Map<String, Object>> rows = tasks.stream()
+                .map(task -> Column.values(SUCCESS_COLUMNS, task, encrypted))
+                .toList();
+        return arrays(SUCCESS_COLUMNS, rows);
     }
 
     @Override

@@ -204,6 +204,14 @@ public interface TaskDialect extends Dialect {
                 each -> Map.of("id", each.getKey(), "place", each.getValue()));
     }
 
+    /**
+     * Returns the start of a statement that deletes rows by their primary keys, and locks no other row. The conditions must also name a
+     * column that is in no index.
+     */
+    default String deleteByPrimaryKey(String table) {
+        return "DELETE FROM " + table;
+    }
+
     /** Deletes tasks that this transaction has locked, from {@code {tasks}} or {@code {history}}. Waits for the lock of no other row. */
     default void deleteTasks(SqlSession session, String table, List<String> ids) throws SQLException {
         session.batch("DELETE FROM " + table + " WHERE id = :id", ids, id -> Map.of("id", id));
@@ -309,7 +317,7 @@ public interface TaskDialect extends Dialect {
     default void limitIdleTime(Connection connection, JournalStore.TaskTransaction transaction, int seconds)
             throws SQLException {}
 
-    /** Extends a statement that locks a task's row in its own transaction with the settings that the statement needs. */
+    /** Extends a statement that locks the rows of tasks in their own transaction with the settings that the statement needs. */
     default String inTaskTransaction(String statement, int idleSeconds) {
         return statement;
     }

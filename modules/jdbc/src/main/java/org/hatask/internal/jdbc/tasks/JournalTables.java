@@ -134,7 +134,7 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
     }
 
     @Override
-    public boolean storeSuccess(SqlSession session, TaskRecord succeeded) throws SQLException {
+    public boolean storeSuccesses(SqlSession session, List<TaskRecord> succeeded) throws SQLException {
         return WriteStrategy.of(session.dialect())
                 .succeedInTaskTransaction(session, succeeded, connections.encryptedColumns());
     }

@@ -75,13 +75,18 @@ public interface WriteStrategy {
         return TaskUpdates.succeedInSeveralStatements(session, tasks, encrypted);
     }
 
-    /** Works like {@link #succeed} in the task's own transaction. Waits for a locked row, because the transaction cannot try again. */
-    default boolean succeedInTaskTransaction(SqlSession session, TaskRecord task, EncryptedColumns encrypted)
+    /**
+     * Works like {@link #succeed} in the own transaction of the tasks, and returns whether all have succeeded. Waits for a locked row,
+     * because the transaction cannot try again.
+     *
+     * @param tasks in the order of their ids
+     */
+    default boolean succeedInTaskTransaction(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted)
             throws SQLException {
-        if (session.update(JdbcTaskTransaction.DELETE.in(session), JdbcTaskTransaction.claimOf(task)) == 0) {
+        if (!JdbcTaskTransaction.deleteIfHeld(session, tasks)) {
             return false;
         }
-        TaskInsertion.insertIntoHistory(session, List.of(task), encrypted);
+        TaskInsertion.insertIntoHistory(session, tasks, encrypted);
         return true;
     }
 

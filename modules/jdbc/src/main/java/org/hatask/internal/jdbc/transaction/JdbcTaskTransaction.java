@@ -2,6 +2,7 @@ package org.hatask.internal.jdbc.transaction;
 
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,9 +20,12 @@ import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 
 /**
- * Writes the state of a running task in the transaction of that task. From the write to the commit, the database closes the connection if
- * it is idle for {@value #IDLE_SECONDS} seconds, so that a frozen node cannot keep the row locked. The thread of the transaction owns the
+ * Writes the state of running tasks in the transaction of their run. From the write to the commit, the database closes the connection if
+ * it is idle for {@value #IDLE_SECONDS} seconds, so that a frozen node cannot keep the rows locked. The thread of the transaction owns the
  * instance.
+ *
+ * <p>A statement locks the rows in the order of their ids, like each other change of tasks. It waits for a locked row, because a skipped
+ * row would roll back a healthy run.
  */
 public record JdbcTaskTransaction(
         ApplicationTransaction.Joinable transaction, TaskStoreConnections connections, Writes writes)
@@ -33,22 +37,23 @@ public record JdbcTaskTransaction(
         /** Implements {@link JournalStore.TaskTransaction#saveCheckpoint}. */
         long saveCheckpoint(SqlSession session, JournalStore.Entry checkpoint) throws SQLException;
 
-        /** Moves the task to the history with {@link JdbcTaskTransaction#DELETE}. Returns false if that statement finds no row. */
-        boolean storeSuccess(SqlSession session, TaskRecord succeeded) throws SQLException;
+        /** Implements {@link JournalStore.TaskTransaction#storeSuccesses} for tasks in the order of their ids. */
+        boolean storeSuccesses(SqlSession session, List<TaskRecord> succeeded) throws SQLException;
     }
 
     public static final int IDLE_SECONDS = 10;
 
-    private static final String IS_HELD =
-            "claim_no = :claim_no AND last_node_id = :last_node_id AND state = 'RUNNING' AND NOT cancel_requested";
+    /** Finds the rows of the held claims through the primary key. Expects the parameters from {@link #claimsOf}. */
+    private static final Sql IS_HELD = new Sql(d -> "id IN (:ids) AND "
+            + d.filter(
+                    "CONCAT(id, ' ', claim_no, ' ', last_node_id) IN (:claims) AND state = 'RUNNING' AND NOT cancel_requested"));
 
-    private static final Sql LOCK_CLAIM = new Sql(d -> d.inTaskTransaction(
-            "SELECT 1 FROM {tasks} {primaryKey} WHERE id = :id AND " + d.filter(IS_HELD) + " FOR UPDATE",
-            IDLE_SECONDS));
+    private static final Sql LOCK_CLAIMS = new Sql(d -> d.inTaskTransaction(
+            "SELECT 1 FROM {tasks} {primaryKey} WHERE " + IS_HELD.in(d) + " ORDER BY id FOR UPDATE", IDLE_SECONDS));
 
     private static final String SET_ATTEMPT = "UPDATE {tasks} SET running_attempt = :running_attempt WHERE id = :id";
 
-    public static final Sql DELETE = new Sql(d -> "DELETE FROM {tasks} WHERE id = :id AND " + d.filter(IS_HELD));
+    private static final Sql DELETE = new Sql(d -> d.deleteByPrimaryKey("{tasks}") + " WHERE " + IS_HELD.in(d));
 
     @Override
     public Object identity() {
@@ -98,12 +103,12 @@ public record JdbcTaskTransaction(
         return connections.dialect().endsTransactionsUnseen()
                 && !transaction.mayChooseTargetLater()
                 && reachesStore()
-                && tasks.stream().allMatch(task -> run(session -> Markers.insert(session, task)));
+                && run(session -> Markers.insert(session, tasks));
     }
 
     @Override
     public void deleteMarkers(List<TaskRecord> tasks) {
-        tasks.forEach(task -> run(session -> Markers.delete(session, task)));
+        run(session -> Markers.delete(session, tasks));
     }
 
     @Override
@@ -123,9 +128,9 @@ public record JdbcTaskTransaction(
 
     @Override
     public boolean keepClaims(List<TaskRecord> tasks) {
-        return tasks.stream()
-                .allMatch(task ->
-                        write(session -> session.withCachedPlans().exists(LOCK_CLAIM.in(session), claimOf(task))));
+        List<Boolean> held =
+                write(session -> session.withCachedPlans().query(LOCK_CLAIMS.in(session), claimsOf(tasks), _ -> true));
+        return held.size() == tasks.size();
     }
 
     @Override
@@ -135,15 +140,24 @@ public record JdbcTaskTransaction(
 
     @Override
     public boolean storeSuccesses(List<TaskRecord> succeeded) {
-        return succeeded.stream().allMatch(task -> write(session -> writes.storeSuccess(session, task)));
+        List<TaskRecord> sorted =
+                succeeded.stream().sorted(Comparator.comparing(TaskRecord::id)).toList();
+        return write(session -> writes.storeSuccesses(session, sorted));
     }
 
-    public static Map<String, ?> claimOf(TaskRecord task) {
-        return Map.of(
-                "id", task.id(), "claim_no", task.claimNo(), "last_node_id", Objects.requireNonNull(task.lastNode()));
+    /** Deletes the tasks whose claims hold without a requested cancellation, and returns whether these are all tasks. */
+    public static boolean deleteIfHeld(SqlSession session, List<TaskRecord> tasks) throws SQLException {
+        return session.update(DELETE.in(session), claimsOf(tasks)) == tasks.size();
     }
 
-    private boolean write(SqlCallback<SqlSession, Boolean> work) {
+    private static Map<String, ?> claimsOf(List<TaskRecord> tasks) {
+        List<String> claims = tasks.stream()
+                .map(task -> task.id() + " " + task.claimNo() + " " + Objects.requireNonNull(task.lastNode()))
+                .toList();
+        return Map.of("ids", tasks.stream().map(TaskRecord::id).toList(), "claims", claims);
+    }
+
+    private <T> T write(SqlCallback<SqlSession, T> work) {
         return run(session -> {
             TaskDialect.of(session).limitIdleTime(session.connection(), this, IDLE_SECONDS);
             return work.run(session);

@@ -2,6 +2,7 @@ package org.hatask.internal.jdbc.transaction;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.internal.jdbc.statements.SubqueryBatch;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.springframework.dao.ConcurrencyFailureException;
@@ -18,15 +20,14 @@ import org.springframework.dao.ConcurrencyFailureException;
 /**
  * Detects that the database has {@linkplain TaskDialect#endsTransactionsUnseen ended the transaction of a task unseen}. That transaction
  * begins with a <em>marker</em> row, and deletes it just before the commit. So the marker is missing after a rollback, and other
- * connections see it only after a commit in between.
+ * connections see it only after a commit in between. A run of several tasks has a marker for each, so that all of them fail alike.
  *
  * <p>Each claim has its own row, each write names the whole primary key, and no read locks. So no task waits for another task's marker,
  * or for that of a frozen attempt.
  */
 public final class Markers {
 
-    private static final String INSERT =
-            "INSERT INTO {markers} (cluster, id, claim_no) VALUES ({cluster}, :id, :claim_no)";
+    private static final String INSERT_INTO = "INSERT INTO {markers} (cluster, id, claim_no)";
     private static final String DELETE = "DELETE FROM {markers} WHERE id = :id AND claim_no = :claim_no";
     private static final String SELECT = "SELECT id, claim_no FROM {markers} WHERE id IN (:ids)";
 
@@ -38,23 +39,35 @@ public final class Markers {
 
     private Markers() {}
 
-    static boolean insert(SqlSession session, TaskRecord task) throws SQLException {
+    static boolean insert(SqlSession session, List<TaskRecord> tasks) throws SQLException {
         try {
-            return session.update(INSERT, keyOf(task)) > 0;
+            session.insertRows(
+                    INSERT_INTO,
+                    "({cluster}, :id, :claim_no)",
+                    tasks.stream().map(Markers::keyOf).toList());
+            return true;
         } catch (SQLException e) {
             if (SqlStates.isConstraintViolation(e)) {
                 throw new IllegalStateException(
-                        "Task " + task + " has already committed some changes, so advice cannot call its method again.",
+                        "Task " + tasks.getFirst()
+                                + " has already committed some changes, so advice cannot call its method again.",
                         e);
             }
             throw e;
         }
     }
 
-    static boolean delete(SqlSession session, TaskRecord task) throws SQLException {
-        if (session.update(DELETE, keyOf(task)) == 0) {
+    static boolean delete(SqlSession session, List<TaskRecord> tasks) throws SQLException {
+        List<Map<String, ?>> keys =
+                tasks.stream().<Map<String, ?>>map(Markers::keyOf).toList();
+        Map<String, Object> parameters = new HashMap<>();
+        String anyKey =
+                SubqueryBatch.repeat("id = :id# AND claim_no = :claim_no#", " OR ", SqlSession.pad(keys), parameters);
+        String delete = TaskDialect.of(session).deleteByPrimaryKey("{markers}") + " WHERE cluster = {cluster} AND ("
+                + anyKey + ")";
+        if (session.update(delete, parameters) < tasks.size()) {
             throw new ConcurrencyFailureException(
-                    "The database has rolled back the transaction of task " + task
+                    "The database has rolled back the transaction of task " + tasks.getFirst()
                             + ", for example after a deadlock, but the method has continued. Its later changes are rolled back too."
                             + " Do not catch or retry such an exception inside the transaction; give the task a retry instead.");
         }
@@ -95,7 +108,7 @@ public final class Markers {
         }
     }
 
-    private static Map<String, ?> keyOf(TaskRecord task) {
+    private static Map<String, Object> keyOf(TaskRecord task) {
         return Map.of("id", task.id(), "claim_no", task.claimNo());
     }
 

@@ -4,7 +4,7 @@
  *
  * <ul>
  *   <li>{@code ApplicationTransaction} finds the transaction of the calling thread, and runs a submission in it.
- *   <li>{@code JdbcTaskTransaction} locks the claim of a running task, and writes its checkpoint or its success.
+ *   <li>{@code JdbcTaskTransaction} locks the claims of a run, and writes a checkpoint or the successes.
  *   <li>{@code Markers} detects that MySQL or MariaDB has ended the transaction of a task unseen.
  *   <li>{@code HibernateCommit} delays these last writes until Hibernate has flushed.
  *   <li>{@code CommitOrder} gives ordered tasks their positions just before the commit.
