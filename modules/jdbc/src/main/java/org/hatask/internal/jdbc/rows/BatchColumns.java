@@ -95,7 +95,7 @@ public final class BatchColumns {
         values.put("check_at", time(batch.checkAt));
         values.put("problem", text(batch.problem == null ? null : StringUtils.truncate(batch.problem, MAX_PROBLEM)));
         values.put("encryption_key", text(encryption.keyForWriting()));
-        values.put("seal", text(encryption.seal(boundTo(batch), "seal", "")));
+        values.put("seal", text(encryption.seal(() -> boundTo(batch), "seal", "")));
         Map<String, Object> parameters = new HashMap<>(Map.of("id", batch.id, "version", batch.version));
         values.forEach(
                 (name, value) -> parameters.put(name, SqlSession.nullable(value.getValue(), value.getSqlType())));

@@ -173,7 +173,8 @@ public record Column(String name, ColumnType kind, Function<TaskRecord, @Nullabl
         Predicate<Column> differs =
                 column -> !Objects.equals(column.value.apply(change.before()), column.value.apply(change.after()));
         // All encrypted values are bound to the authenticated columns and the context.
-        return !boundTo(change.before()).equals(boundTo(change.after()))
+        return AUTHENTICATED.stream().anyMatch(differs)
+                        || !boundFlags(change.before()).equals(boundFlags(change.after()))
                         || !change.before().context().equals(change.after().context())
                 ? UPDATED_COLUMNS
                 : UPDATED_COLUMNS.stream().filter(differs).toList();
@@ -238,7 +239,7 @@ public record Column(String name, ColumnType kind, Function<TaskRecord, @Nullabl
         };
         if (plain instanceof String text && ENCRYPTED.contains(name)) {
             String context = name.equals(CONTEXT) ? "" : task.context();
-            return encrypted.seal(encrypted.keyForWriting() == null ? "" : boundTo(task) + context, name, text);
+            return encrypted.seal(() -> boundTo(task) + context, name, text);
         }
         return plain;
     }
@@ -248,8 +249,11 @@ public record Column(String name, ColumnType kind, Function<TaskRecord, @Nullabl
         return TaskJson.toJson(AUTHENTICATED.stream()
                         .<@Nullable Object>map(column -> column.value.apply(task))
                         .toList())
-                + (task.flow().key() != null)
-                + (task.state() == TaskState.STAGED);
+                + boundFlags(task);
+    }
+
+    private static String boundFlags(TaskRecord task) {
+        return String.valueOf(task.flow().key() != null) + (task.state() == TaskState.STAGED);
     }
 
     /** Returns the same text as {@link #boundTo(TaskRecord)} for a row. */

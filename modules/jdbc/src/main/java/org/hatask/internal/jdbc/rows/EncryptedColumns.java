@@ -6,12 +6,14 @@ import java.sql.SQLException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.model.Sealer;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskJson;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.rows.Encryption.Mode;
 import org.jspecify.annotations.Nullable;
@@ -74,10 +76,6 @@ public final class EncryptedColumns {
         return stored.startsWith(PREFIX) && !stored.startsWith(PREFIX + NO_KEY) ? stored.split(":", 3)[1] : null;
     }
 
-    boolean hasKeys() {
-        return !sealer.keyIds().isEmpty();
-    }
-
     /** Returns whether this node reads values with this key id. Null stands for unencrypted values. */
     public boolean accepts(@Nullable String keyId) {
         return keyId == null ? mode != Mode.ON : sealer.keyIds().contains(keyId);
@@ -114,12 +112,18 @@ public final class EncryptedColumns {
      * @param boundTo the identity of the row, and the plain values to authenticate
      */
     public @Nullable String seal(String boundTo, String column, @Nullable String value) {
+        return seal(() -> boundTo, column, value);
+    }
+
+    /** Works like {@link #seal(String, String, String)}, but builds the bound values only if this node encrypts. */
+    public @Nullable String seal(Supplier<String> boundTo, String column, @Nullable String value) {
         if (value == null || (mode == Mode.OFF && !value.startsWith(PREFIX) && value.indexOf('\0') < 0)) {
             return value;
         }
-        String whole = encode(boundTo, column, value);
+        String bound = mode == Mode.OFF ? "" : boundTo.get();
+        String whole = encode(bound, column, value);
         UnaryOperator<String> summary = SUMMARIES.get(column);
-        return summary == null ? whole : encode(boundTo, column + " summary", summary.apply(value)) + " " + whole;
+        return summary == null ? whole : encode(bound, column + " summary", summary.apply(value)) + " " + whole;
     }
 
     /**
@@ -128,22 +132,45 @@ public final class EncryptedColumns {
      * @throws IllegalArgumentException if the value fails authentication
      */
     public @Nullable String open(String boundTo, String column, ResultSet row) throws SQLException {
+        return open(_ -> boundTo, column, row);
+    }
+
+    /** Works like {@link #open(String, String, ResultSet)}, but builds the bound values only for a value that is not plain. */
+    public @Nullable String open(SqlCallback<ResultSet, String> boundTo, String column, ResultSet row)
+            throws SQLException {
         String stored = row.getString(column);
         if (stored == null || isPlain(stored)) {
             return stored;
         }
-        return decode(boundTo, column, stored.substring(stored.indexOf(' ') + 1));
+        return decode(boundTo.run(row), column, stored.substring(stored.indexOf(' ') + 1));
     }
 
     /** Works like {@link #open}, but returns the summary of a large column, and needs only the start of such a column. */
     @Nullable
-    String openSummary(String boundTo, String column, ResultSet row) throws SQLException {
+    String openSummary(SqlCallback<ResultSet, String> boundTo, String column, ResultSet row) throws SQLException {
         String stored = row.getString(column);
         UnaryOperator<String> summary = SUMMARIES.get(column);
         if (stored == null || summary == null) {
             return open(boundTo, column, row);
         }
-        return isPlain(stored) ? summary.apply(stored) : decode(boundTo, column + " summary", stored.split(" ", 2)[0]);
+        return isPlain(stored)
+                ? summary.apply(stored)
+                : decode(boundTo.run(row), column + " summary", stored.split(" ", 2)[0]);
+    }
+
+    /** Returns a function that builds the bound values at most once, for all columns of one row. */
+    static SqlCallback<ResultSet, String> once(SqlCallback<ResultSet, String> boundTo) {
+        return new SqlCallback<>() {
+            private @Nullable String built;
+
+            @Override
+            public String run(ResultSet row) throws SQLException {
+                if (built == null) {
+                    built = boundTo.run(row);
+                }
+                return built;
+            }
+        };
     }
 
     private boolean isPlain(String stored) {

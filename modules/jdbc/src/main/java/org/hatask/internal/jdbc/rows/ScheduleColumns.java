@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Misfire;
@@ -26,6 +27,7 @@ import org.hatask.internal.durable.schedule.RunTemplate;
 import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.Timetable;
 import org.hatask.internal.jdbc.Dialect;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.value.ScheduleValue;
@@ -115,7 +117,7 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
         for (PlainColumn column : PLAIN) {
             values.put(column.name(), SqlSession.nullable(column.value().apply(schedule), column.sqlType()));
         }
-        String location = location(schedule.identity(), schedule.version() + 1);
+        Supplier<String> location = () -> location(schedule.identity(), schedule.version() + 1);
         BiConsumer<String, @Nullable String> seal = (column, value) ->
                 values.put(column, SqlSession.nullable(encryption.seal(location, column, value), Types.VARCHAR));
         seal.accept("recent_runs", json(schedule.history().recent()));
@@ -124,8 +126,7 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
         String context = sealContext(schedule);
         values.put(Column.CONTEXT, SqlSession.nullable(context, Types.VARCHAR));
         String content = context != null && encryption.keyForWriting() != null ? HAS_CONTEXT : "";
-        String sealed = encryption.hasKeys() ? location + plainValues(schedule) : location;
-        values.put("seal", encryption.seal(sealed, "seal", content));
+        values.put("seal", encryption.seal(() -> location.get() + plainValues(schedule), "seal", content));
         values.put("encryption_key", SqlSession.nullable(encryption.keyForWriting(), Types.VARCHAR));
         return values;
     }
@@ -135,13 +136,13 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
         return template.context().isEmpty()
                 ? null
                 : encryption.seal(
-                        contextLocation(schedule.identity()),
+                        () -> contextLocation(schedule.identity()),
                         Column.CONTEXT,
                         hashOf(template.arguments()) + template.context());
     }
 
     private String readContext(ResultSet row, String arguments, boolean isRequired) throws SQLException {
-        String text = encryption.open(contextLocation(readIdentity(row)), Column.CONTEXT, row);
+        String text = encryption.open(_ -> contextLocation(readIdentity(row)), Column.CONTEXT, row);
         if (text != null && text.startsWith(hashOf(arguments))) {
             return text.substring(text.indexOf(':') + 1);
         } else if (isRequired) {
@@ -155,15 +156,13 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
         return HexFormat.of().formatHex(Sealer.hmac(new byte[1], arguments), 0, 16) + ":";
     }
 
-    /** Returns what the context is bound to. Without a key, nothing is bound. */
-    private String contextLocation(Schedule.Identity identity) {
-        return encryption.hasKeys() ? TaskJson.toJson(List.of("schedule", identity.task(), identity.id())) : "";
+    /** Returns what the context is bound to. */
+    private static String contextLocation(Schedule.Identity identity) {
+        return TaskJson.toJson(List.of("schedule", identity.task(), identity.id()));
     }
 
-    private String location(Schedule.Identity identity, long version) {
-        return encryption.hasKeys()
-                ? TaskJson.toJson(List.of("schedule", identity.task(), identity.id(), version))
-                : "";
+    private static String location(Schedule.Identity identity, long version) {
+        return TaskJson.toJson(List.of("schedule", identity.task(), identity.id(), version));
     }
 
     private static String plainValues(Schedule schedule) {
@@ -199,10 +198,10 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
      */
     public Schedule read(ResultSet row, boolean whole) throws SQLException {
         Timing[] declared = readJson(row.getString("declared_timings"), Timing[].class);
-        String location = location(readIdentity(row), row.getLong("version"));
+        SqlCallback<ResultSet, String> location =
+                EncryptedColumns.once(_ -> location(readIdentity(row), row.getLong("version")));
         String runId = row.getString("run_id");
-        String sealed = encryption.hasKeys() ? location + plainValues(row) : location;
-        String seal = Objects.requireNonNull(encryption.open(sealed, "seal", row));
+        String seal = Objects.requireNonNull(encryption.open(_ -> location.run(row) + plainValues(row), "seal", row));
         String arguments = whole ? Objects.requireNonNull(encryption.open(location, "arguments", row)) : "";
         Schedule schedule = new Schedule(
                 readIdentity(row),

@@ -22,6 +22,7 @@ import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
 import org.jspecify.annotations.Nullable;
@@ -209,9 +210,10 @@ public final class TaskRows {
                 && (state == TaskState.SUCCEEDED) != (row.getString("result") != null)) {
             throw new IllegalArgumentException("its result does not match its state");
         }
-        String plainValues = encryptedColumns.hasKeys() ? Column.boundTo(row) : "";
+        // A row without a key id can have encrypted columns, which a node in another mode has written.
+        SqlCallback<ResultSet, String> plainValues = EncryptedColumns.once(Column::boundTo);
         String context = Objects.requireNonNullElse(encryptedColumns.open(plainValues, Column.CONTEXT, row), "");
-        String boundTo = encryptedColumns.hasKeys() ? plainValues + context : "";
+        SqlCallback<ResultSet, String> boundTo = same -> plainValues.run(same) + context;
         List<TaskAttempt> attempts = attempts(Objects.requireNonNull(open(row, boundTo, "attempts", withPayloads)));
         TaskAttempt running = runningAttempt(row);
         String worker = row.getString("worker_id");
@@ -259,7 +261,8 @@ public final class TaskRows {
         return incarnations == null ? Set.of() : StringUtils.commaDelimitedListToSet(incarnations);
     }
 
-    private @Nullable String open(ResultSet row, String boundTo, String column, boolean whole) throws SQLException {
+    private @Nullable String open(ResultSet row, SqlCallback<ResultSet, String> boundTo, String column, boolean whole)
+            throws SQLException {
         return whole ? encryptedColumns.open(boundTo, column, row) : encryptedColumns.openSummary(boundTo, column, row);
     }
 

@@ -224,7 +224,7 @@ public record BatchTable(
                     return placeholder(row);
                 }
                 Batch batch = BatchColumns.read(row);
-                connections.encryptedColumns().open(BatchColumns.boundTo(batch), "seal", row);
+                connections.encryptedColumns().open(_ -> BatchColumns.boundTo(batch), "seal", row);
                 return batch;
             } catch (IllegalArgumentException e) {
                 Batch batch = placeholder(row);
