@@ -6,9 +6,9 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /**
  * Tests the guarantees that concern tables, connections and transactions.
  *
- * <p>The tests are in {@link TaskTableConformanceTest}, {@link TaskTransactionConformanceTest}, {@link TaskConnectionConformanceTest} and
- * {@link CorruptRowConformanceTest}. Each of these classes extends the one before it only so that a database inherits all tests. Shared
- * helpers belong in {@link JdbcTaskStoreFixture}.
+ * <p>The tests are in {@link TaskTableConformanceTest}, {@link TaskTransactionConformanceTest}, {@link TaskRunConformanceTest},
+ * {@link TaskConnectionConformanceTest} and {@link CorruptRowConformanceTest}. Each of these classes extends the one before it only so that
+ * a database inherits all tests. Shared helpers belong in {@link JdbcTaskStoreFixture}.
  */
 abstract class JdbcTaskStoreConformanceTest extends CorruptRowConformanceTest {
 

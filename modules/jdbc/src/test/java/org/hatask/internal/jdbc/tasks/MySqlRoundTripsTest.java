@@ -7,11 +7,14 @@ import static org.hatask.internal.jdbc.tasks.TaskStoreFixture.task;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -68,18 +71,37 @@ class MySqlRoundTripsTest {
 
         long plain = roundTrips(
                 () -> assertThat(store.succeed(List.of(claimAndRun()))).hasSize(1));
-        long transactional = roundTrips(() -> {
-            TaskRecord succeeded = claimAndRun();
-            transaction.executeWithoutResult(status -> {
-                JournalStore.TaskTransaction own = store.journal().currentTransaction();
-                assertThat(own.insertMarkers(List.of(succeeded))).isTrue();
-                assertThat(own.storeSuccesses(List.of(succeeded))).isTrue();
-                own.deleteMarkers(List.of(succeeded));
-            });
-        });
+        long transactional = roundTrips(() -> commit(List.of(claimAndRun())));
 
         assertThat(plain).isLessThanOrEqualTo(14);
         assertThat(transactional).isLessThanOrEqualTo(24);
+    }
+
+    @Test
+    void aRunCommitsInAsManyRoundTripsAsOneTask() {
+        assertThat(roundTripsOfCommit(100)).isEqualTo(roundTripsOfCommit(1));
+    }
+
+    private long roundTripsOfCommit(int size) {
+        Deque<List<TaskRecord>> runs = new ArrayDeque<>();
+        for (int i = 0; i < REPETITIONS; i++) {
+            store.submit(
+                    Stream.generate(() -> task("mail").build(store)).limit(size).toList());
+            runs.add(store.claim(request("w.1", ALL, size)).stream()
+                    .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
+                    .toList());
+        }
+        assertThat(runs).allMatch(run -> run.size() == size);
+        return roundTrips(() -> commit(runs.remove()));
+    }
+
+    private void commit(List<TaskRecord> succeeded) {
+        transaction.executeWithoutResult(_ -> {
+            JournalStore.TaskTransaction own = store.journal().currentTransaction();
+            assertThat(own.insertMarkers(succeeded)).isTrue();
+            assertThat(own.storeSuccesses(succeeded)).isTrue();
+            own.deleteMarkers(succeeded);
+        });
     }
 
     @Test

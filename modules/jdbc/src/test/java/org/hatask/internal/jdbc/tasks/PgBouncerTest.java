@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -86,15 +87,31 @@ class PgBouncerTest {
             }
 
             worker.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+
+            for (int size : List.of(1, 2)) {
+                store.submit(Stream.generate(() -> task("mail").build(store))
+                        .limit(size)
+                        .toList());
+                List<TaskRecord> succeeded = claimAndRun(store);
+                transaction.executeWithoutResult(
+                        _ -> assertThat(store.journal().currentTransaction().storeSuccesses(succeeded))
+                                .isTrue());
+                transaction.executeWithoutResult(
+                        _ -> assertThat(jdbc.queryForList(SESSION_SETTINGS)).isEqualTo(before));
+            }
         }
+    }
+
+    private static List<TaskRecord> claimAndRun(TaskStore store) {
+        return store.claim(request("w.1", ALL, 10)).stream()
+                .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
+                .toList();
     }
 
     private static void completeAll(TaskStore store) {
         AtomicInteger completed = new AtomicInteger();
         await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
-            List<TaskRecord> ended = store.claim(request("w.1", ALL, 10)).stream()
-                    .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
-                    .toList();
+            List<TaskRecord> ended = claimAndRun(store);
             assertThat(TestWrites.writeAll(store, ended)).doesNotContain(false);
             store.runMaintenance();
             return completed.addAndGet(ended.size()) == TASKS;

@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
@@ -148,17 +149,58 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                     count.accept(kind.name(), () -> journal.write(entries).size() == 2);
                 }
                 TaskRecord task = tasks.get(0);
+                List<TaskRecord> run = claimNew(100);
                 new TransactionTemplate(new DataSourceTransactionManager(remote)).executeWithoutResult(status -> {
                     JournalStore.TaskTransaction own = journal.currentTransaction();
                     count.accept("lock", () -> own.keepClaims(List.of(task)));
                     count.accept("numbered checkpoint", () -> own.saveCheckpoint(checkpoint(task, "2")) == 2);
-                    count.accept("success", () -> own.storeSuccesses(List.of(Transitions.markSucceeded(task, newest.now(), "1"))));
+                    count.accept("success", () -> own.storeSuccesses(succeeded(List.of(task))));
+                    count.accept("locks of a run", () -> own.keepClaims(run));
+                    count.accept("successes of a run", () -> own.storeSuccesses(succeeded(run)));
                 });
             }
 
             assertThat(fewestTrips.entrySet())
                     .filteredOn(trips -> trips.getValue() != 1)
                     .isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "SET", "SET LOCAL"})
+    void aRunReusesItsPlansAndKeepsThePlannerSettingsOfTheApplication(String set) {
+        try (HikariDataSource single = newPool(server.dataSource("prepareThreshold=1"))) {
+            single.setMaximumPoolSize(1);
+            JdbcTaskStore store = open(single, settings());
+            store.afterPropertiesSet();
+            JdbcTemplate application = new JdbcTemplate(single);
+            Supplier<String> planner = () -> application.queryForObject(
+                    "SELECT current_setting('plan_cache_mode') || ' ' || current_setting('enable_seqscan')",
+                    String.class);
+            String defaults = planner.get();
+            String chosen = set.isEmpty() ? defaults : "force_custom_plan off";
+
+            for (int size : List.of(1, 3, 1, 3)) {
+                List<TaskRecord> run = claimNew(size);
+                new TransactionTemplate(new DataSourceTransactionManager(single)).executeWithoutResult(_ -> {
+                    if (!set.isEmpty()) {
+                        application.execute(set + " plan_cache_mode = force_custom_plan");
+                        application.execute(set + " enable_seqscan = off");
+                    }
+                    JournalStore.TaskTransaction own = store.journal().currentTransaction();
+                    assertThat(own.keepClaims(run)).isTrue();
+                    assertThat(planner.get()).isEqualTo(chosen);
+                    assertThat(own.storeSuccesses(succeeded(run))).isTrue();
+                    assertThat(planner.get()).isEqualTo(chosen);
+                });
+                assertThat(planner.get()).isEqualTo(set.equals("SET") ? chosen : defaults);
+            }
+
+            String plans = """
+                    SELECT generic_plans || ' reused, ' || custom_plans || ' new' FROM pg_prepared_statements
+                    WHERE statement LIKE '%NOT cancel_requested%' AND statement NOT LIKE '%pg_prepared_statements%'
+                    """;
+            assertThat(application.queryForList(plans, String.class)).hasSize(4).containsOnly("2 reused, 0 new");
         }
     }
 
@@ -599,12 +641,14 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                                 configured, Transitions.markSucceeded(claimed.get(0), configured.now(), "1")))
                         .isTrue();
                 TaskRecord task = claimed.get(1);
+                List<TaskRecord> run = claimNew(2);
                 new TransactionTemplate(new DataSourceTransactionManager(own)).executeWithoutResult(status -> {
                     JournalStore.TaskTransaction ofTask = configured.journal().currentTransaction();
                     assertThat(ofTask.keepClaims(List.of(task))).isTrue();
                     assertThat(ofTask.saveCheckpoint(checkpoint(task, "2"))).isEqualTo(1);
-                    assertThat(ofTask.storeSuccesses(List.of(Transitions.markSucceeded(task, configured.now(), "1"))))
-                            .isTrue();
+                    assertThat(ofTask.storeSuccesses(succeeded(List.of(task)))).isTrue();
+                    assertThat(ofTask.keepClaims(run)).isTrue();
+                    assertThat(ofTask.storeSuccesses(succeeded(run))).isTrue();
                 });
             }
         }

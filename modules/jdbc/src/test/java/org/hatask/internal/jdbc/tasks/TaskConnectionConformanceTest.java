@@ -34,7 +34,7 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests the statements of the task store with different pools, and on many connections at once. */
-abstract class TaskConnectionConformanceTest extends TaskTransactionConformanceTest {
+abstract class TaskConnectionConformanceTest extends TaskRunConformanceTest {
 
     @Test
     void statementTextsAreFewAndChangeNeitherOverTimeNorWithBatchSizes() {
