@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.catchException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.management.ThreadMXBean;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -51,6 +54,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -711,6 +715,65 @@ class StepsTest {
         });
 
         assertThat(EVENTS).containsExactly("repeated", "forgotten", "repeated", "kept", "forgotten");
+    }
+
+    /** Counts allocated bytes, which a slow machine does not change. Every second savepoint is rolled back. */
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false", "false, true"})
+    void aStepCostsNoMoreAfterManyStepsOfItsTransaction(boolean onTaskStore, boolean withSavepoints) {
+        PlatformTransactionManager manager = onTaskStore
+                ? transactions
+                : new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+        TransactionTemplate inner = new TransactionTemplate(manager);
+        if (withSavepoints) {
+            inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+        }
+        ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+        List<Long> bytesOfHundreds = new CopyOnWriteArrayList<>();
+
+        DurableTask task = run(
+                "once",
+                context -> new TransactionTemplate(manager).executeWithoutResult(outer -> {
+                    for (int from = 0; from < 1000; from += 100) {
+                        long before = threads.getTotalThreadAllocatedBytes();
+                        IntStream.range(from, from + 100)
+                                .forEach(i -> inner.executeWithoutResult(status -> {
+                                    context.step("s" + i, String.class, () -> "result");
+                                    context.saveCheckpoint(i);
+                                    if (withSavepoints && i % 2 == 0) {
+                                        status.setRollbackOnly();
+                                    }
+                                }));
+                        bytesOfHundreds.add(threads.getTotalThreadAllocatedBytes() - before);
+                    }
+                    outer.setRollbackOnly();
+                }));
+
+        assertThat(task.state()).isEqualTo(TaskState.SUCCEEDED);
+        // The minimum leaves out the work of other threads.
+        assertThat(Collections.min(bytesOfHundreds.subList(7, 10)))
+                .isLessThan(2 * Collections.min(bytesOfHundreds.subList(0, 3)));
+    }
+
+    @Test
+    void theStepsOfAnOpenTransactionCountForTheSizeLimitUntilTheyAreRolledBack() {
+        TransactionTemplate nested = new TransactionTemplate(transactions);
+        nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+
+        DurableTask task = run(
+                "once",
+                context -> nested.executeWithoutResult(_ -> {
+                    for (String name : List.of("undone", "a", "b", "c")) {
+                        nested.executeWithoutResult(savepoint -> {
+                            context.step(name, String.class, () -> "x".repeat(400_000));
+                            if (name.equals("undone")) {
+                                savepoint.setRollbackOnly();
+                            }
+                        });
+                    }
+                }));
+
+        assertThat(task.toString()).contains("Step 'c'", "has run and is not repeated");
     }
 
     @Test

@@ -73,7 +73,12 @@ public final class Checkpoint {
     }
 
     /** The indexes of children, including {@code from} and excluding {@code to}. */
-    public record Range(int from, int to) {}
+    public record Range(int from, int to) {
+
+        public boolean isEmpty() {
+            return from >= to;
+        }
+    }
 
     /** The steps that are in no block. */
     private final Map<String, String> steps = new LinkedHashMap<>();
@@ -109,11 +114,7 @@ public final class Checkpoint {
         blocks = other.blocks;
         hashOfBlocks = other.hashOfBlocks;
         lengthOfBlocks = other.lengthOfBlocks;
-        gaps.addAll(other.gaps);
-        value = other.value;
-        children = other.children;
-        resets = other.resets;
-        attemptOfLastReset = other.attemptOfLastReset;
+        copyAllButSteps(other);
     }
 
     /**
@@ -140,6 +141,14 @@ public final class Checkpoint {
                     "The steps of task " + stored.task() + " are corrupt. Check their effects, and restart the task",
                     null);
         }
+    }
+
+    private void copyAllButSteps(Checkpoint other) {
+        gaps.addAll(other.gaps);
+        value = other.value;
+        children = other.children;
+        resets = other.resets;
+        attemptOfLastReset = other.attemptOfLastReset;
     }
 
     /** Returns how many blocks belong to a stored text. */
@@ -256,17 +265,23 @@ public final class Checkpoint {
     }
 
     private void cover(Range range) {
-        if (range.from() >= range.to()) {
+        if (range.isEmpty()) {
             return;
         }
-        List<Range> before = new ArrayList<>(gaps);
-        before.add(new Range(children, Math.max(children, range.to())));
-        gaps.clear();
-        for (Range gap : before) {
-            gaps.add(new Range(gap.from(), Math.min(gap.to(), range.from())));
-            gaps.add(new Range(Math.max(gap.from(), range.to()), gap.to()));
+        gaps.add(new Range(children, Math.max(children, range.to())));
+        // The gaps are sorted, and a new step usually lies behind all earlier ones.
+        int first = gaps.size() - 1;
+        while (first > 0 && gaps.get(first - 1).to() > range.from()) {
+            first--;
         }
-        gaps.removeIf(gap -> gap.from() >= gap.to());
+        List<Range> affected = gaps.subList(first, gaps.size());
+        List<Range> before = List.copyOf(affected);
+        affected.clear();
+        for (Range gap : before) {
+            affected.add(new Range(gap.from(), Math.min(gap.to(), range.from())));
+            affected.add(new Range(Math.max(gap.from(), range.to()), gap.to()));
+        }
+        affected.removeIf(Range::isEmpty);
         children = Math.max(children, range.to());
     }
 
@@ -312,6 +327,25 @@ public final class Checkpoint {
     /** Returns the number of characters that count for the size limit: those of the text and of the steps in the blocks. */
     public long length() {
         return lengthOfBlocks + text("").length();
+    }
+
+    /** Returns the {@link #length} that this checkpoint would have {@link #with} the changes, without copying its steps. */
+    public long lengthWith(List<Change> changes, TaskRecord task) {
+        Checkpoint outline = new Checkpoint();
+        // The text repeats the name of the first step.
+        steps.keySet().stream().findFirst().ifPresent(first -> outline.addStep(first, ""));
+        outline.lengthOfBlocks = lengthOfBlocks + stepsJson.length() - outline.stepsJson.length();
+        outline.copyAllButSteps(this);
+        changes.forEach(change -> outline.apply(change, task));
+        return outline.length();
+    }
+
+    /** Returns how many characters a step adds to a checkpoint that has other steps, and covers the children before this index. */
+    public static long lengthOfStep(Change step, int nextChild) {
+        Range range = step.children();
+        String gap = range.isEmpty() || range.from() == nextChild ? "" : ",[" + nextChild + "," + range.from() + "]";
+        return ("," + TaskJson.toJson(String.valueOf(step.step())) + ":" + gap).length()
+                + (long) step.json().length();
     }
 
     /** Returns the text to store beside the {@link #blocks}. */

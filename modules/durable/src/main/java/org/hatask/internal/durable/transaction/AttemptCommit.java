@@ -1,8 +1,5 @@
 package org.hatask.internal.durable.transaction;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.attempt.Outcome;
@@ -10,6 +7,7 @@ import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.Checkpoint.Change;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.transaction.AttemptTransactions.Success;
+import org.hatask.internal.durable.transaction.PendingChanges.Group;
 import org.hatask.internal.execute.TransactionalCall;
 import org.jspecify.annotations.Nullable;
 
@@ -30,16 +28,11 @@ final class AttemptCommit {
         ENDED
     }
 
-    /** The steps and the latest value between two savepoints. */
-    private static final class Saved {
-        private final List<Change> changes = new ArrayList<>();
-    }
-
     private final AttemptTransactions attempt;
     private final Claim claim;
     private final JournalStore.TaskTransaction transaction;
     private final Thread thread = Thread.currentThread();
-    private final Deque<Saved> checkpoints = new ArrayDeque<>();
+    private final PendingChanges pending = new PendingChanges();
     private @Nullable Returned returned;
     private @Nullable Success success;
 
@@ -82,38 +75,31 @@ final class AttemptCommit {
     }
 
     void save(Change change) {
-        Saved saved = TransactionScope.sinceLastSavepoint(this, Saved.class, () -> {
-            Saved created = new Saved();
+        Group group = TransactionScope.sinceLastSavepoint(this, Group.class, () -> {
+            Group created = new Group();
             transaction.onCompletion(committed -> dropUnless(committed, created));
             // The innermost transaction may be another one, on another data source.
             Transaction.onCompletion(end -> dropUnless(end == Transaction.Completion.COMMITTED, created));
             return created;
         });
-        if (change.savesValue()) {
-            saved.changes.removeIf(Change::savesValue);
-        }
-        saved.changes.add(change);
-        checkpoints.removeLastOccurrence(saved);
-        checkpoints.add(saved);
+        pending.add(group, change);
     }
 
-    private void dropUnless(boolean committed, Saved saved) {
+    private void dropUnless(boolean committed, Group group) {
         if (!committed) {
-            checkpoints.removeLastOccurrence(saved);
+            pending.remove(group);
         }
     }
 
     /** Drops the values if the calling thread has suspended this transaction, and has committed a later value meanwhile. */
     void onOtherValue() {
         if (thread == Thread.currentThread()) {
-            checkpoints.forEach(saved -> saved.changes.removeIf(Change::savesValue));
+            pending.dropValues();
         }
     }
 
-    List<Change> changes() {
-        List<Change> changes = new ArrayList<>();
-        checkpoints.forEach(saved -> changes.addAll(saved.changes));
-        return changes;
+    PendingChanges pending() {
+        return pending;
     }
 
     void succeed(TransactionalCall call, Outcome.Succeeded outcome) {
@@ -153,7 +139,7 @@ final class AttemptCommit {
             return;
         }
         success = returned == null ? null : attempt.toSuccess(returned.call(), returned.outcome());
-        List<Change> changes = changes();
+        List<Change> changes = pending.toList();
         checkpoint = success != null || changes.isEmpty() ? null : attempt.lockAndMerge(changes);
         // JPA has flushed by now, and the store has neither locked the task nor written the checkpoint.
         hasWrittenNothing = futureIsPending && !transaction.mayHaveWritten();
@@ -187,7 +173,7 @@ final class AttemptCommit {
     void onCompletion(boolean committed) {
         boolean written = end();
         try {
-            List<Change> changes = changes();
+            List<Change> changes = pending.toList();
             if (committed && success != null) {
                 attempt.onSuccessCommitted(success);
             } else if (committed && checkpoint != null) {

@@ -4,15 +4,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.Checkpoint.Change;
@@ -41,8 +40,6 @@ public final class AttemptTransactions implements TransactionHook {
 
     record Success(Outcome.Succeeded outcome, List<TaskRecord> records) {}
 
-    private record Deferred(Thread thread, Change change) {}
-
     private final Claim claim;
     private final AttemptRecorder recorder;
     private final JournalStore store;
@@ -51,8 +48,8 @@ public final class AttemptTransactions implements TransactionHook {
     /** The open transactions on the store's data source, by their identity. */
     private final Map<Object, AttemptCommit> commits = new ConcurrentHashMap<>();
 
-    /** The changes that wait for the commit of a transaction on another data source. */
-    private final Queue<Deferred> deferred = new ConcurrentLinkedQueue<>();
+    /** The changes that wait for the commit of a transaction on another data source, by its thread. */
+    private final Map<Thread, PendingChanges> deferred = new ConcurrentHashMap<>();
 
     /** Held from reading the committed checkpoint until its replacement has committed or failed. Taken before the lock of the row. */
     private final ReentrantLock replacing = new ReentrantLock();
@@ -182,7 +179,7 @@ public final class AttemptTransactions implements TransactionHook {
         } catch (RuntimeException e) {
             writeFailure = e;
             failureInTransaction = e;
-            if (!commit.changes().isEmpty()) {
+            if (!commit.pending().toList().isEmpty()) {
                 Journal.throwIfRerun(e);
             }
             throw e;
@@ -317,15 +314,41 @@ public final class AttemptTransactions implements TransactionHook {
 
     /** Returns the committed checkpoint with the changes of the calling thread's transaction. */
     public Checkpoint latestCheckpoint() {
-        List<Change> joined = Optional.ofNullable(store.currentTransaction())
+        List<Change> changes = pending().flatMap(each -> each.toList().stream()).toList();
+        return committedCheckpoint().with(changes, claim.record());
+    }
+
+    /** Returns the result of a step in the {@link #latestCheckpoint}, or null. */
+    public @Nullable String latestResultOf(String step) {
+        return pending()
+                .flatMap(each -> Stream.ofNullable(each.resultOf(step)))
+                .findAny()
+                .orElse(committedCheckpoint().resultOf(step));
+    }
+
+    /** Returns the value of the {@link #latestCheckpoint}, or null. */
+    public @Nullable String latestValue() {
+        List<Change> values = pendingValues().toList();
+        return values.isEmpty() ? committedCheckpoint().value() : values.getLast().json();
+    }
+
+    /** Returns the length of the {@link #latestCheckpoint} with this change. With pending steps, it may differ by one name and one gap. */
+    public long latestLengthWith(Change change) {
+        List<Change> changes = Stream.concat(pendingValues(), Stream.of(change)).toList();
+        return committedCheckpoint().lengthWith(changes, claim.record())
+                + pending().mapToLong(PendingChanges::lengthOfSteps).sum();
+    }
+
+    private Stream<Change> pendingValues() {
+        return pending().flatMap(each -> Stream.ofNullable(each.latestValue()));
+    }
+
+    /** Returns the changes of the calling thread's transactions. Those on the store's data source are the last. */
+    private Stream<PendingChanges> pending() {
+        Optional<PendingChanges> joined = Optional.ofNullable(store.currentTransaction())
                 .map(transaction -> commits.get(transaction.identity()))
-                .map(AttemptCommit::changes)
-                .orElse(List.of());
-        List<Change> waiting = deferred.stream()
-                .filter(each -> each.thread() == Thread.currentThread())
-                .map(Deferred::change)
-                .toList();
-        return committedCheckpoint().with(waiting, claim.record()).with(joined, claim.record());
+                .map(AttemptCommit::pending);
+        return Stream.concat(Stream.ofNullable(deferred.get(Thread.currentThread())), joined.stream());
     }
 
     /** Stores the change with the transaction of the calling thread, or at once if there is none. */
@@ -341,15 +364,20 @@ public final class AttemptTransactions implements TransactionHook {
     }
 
     private void storeAfterCommit(Change change) {
-        Deferred own = new Deferred(Thread.currentThread(), change);
+        Thread thread = Thread.currentThread();
+        PendingChanges pending = deferred.computeIfAbsent(thread, _ -> new PendingChanges());
         if (change.savesValue()) {
-            deferred.removeIf(
-                    each -> each.thread() == own.thread() && each.change().savesValue());
+            pending.dropValues();
         }
-        deferred.add(own);
+        PendingChanges.Group own = new PendingChanges.Group();
+        pending.add(own, change);
         Transaction.onCompletion(completion -> {
-            if (deferred.remove(own) && completion == Transaction.Completion.COMMITTED) {
-                storeNow(List.of(change));
+            List<Change> changes = pending.remove(own);
+            if (pending.isEmpty()) {
+                deferred.remove(thread, pending);
+            }
+            if (!changes.isEmpty() && completion == Transaction.Completion.COMMITTED) {
+                storeNow(changes);
             }
         });
     }

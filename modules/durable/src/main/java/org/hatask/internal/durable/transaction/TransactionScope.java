@@ -86,11 +86,11 @@ public final class TransactionScope implements TransactionSynchronization {
 
     private final List<Consumer<Completion>> actions = new ArrayList<>();
 
-    /**
-     * The number of actions that existed at each savepoint. A savepoint that was set before the first action has no
-     * entry.
-     */
-    private final IdentityHashMap<Object, Integer> savepoints = new IdentityHashMap<>(2);
+    /** @param actions the number of actions that existed at the savepoint */
+    private record Savepoint(Object handle, int actions) {}
+
+    /** The latest savepoint is the first. A savepoint that was set before the first action has no entry. */
+    private final Deque<Savepoint> savepoints = new ArrayDeque<>(2);
 
     /** The tasks that wait for the commit, by name and idempotency key. */
     private final Map<List<String>, TaskRecord> tasksByIdempotencyKey = new HashMap<>();
@@ -390,16 +390,17 @@ public final class TransactionScope implements TransactionSynchronization {
     public void savepoint(Object savepoint) {
         valuesSinceSavepoint.clear();
         if (!actions.isEmpty()) {
-            savepoints.put(savepoint, actions.size());
+            savepoints.push(new Savepoint(savepoint, actions.size()));
         }
     }
 
     @Override
     public void savepointRollback(Object savepoint) {
         valuesSinceSavepoint.clear();
-        int retained = savepoints.getOrDefault(savepoint, 0);
-        savepoints.values().removeIf(size -> size > retained);
-        runActions(retained, Completion.ROLLED_BACK);
+        while (!savepoints.isEmpty() && savepoints.getFirst().handle() != savepoint) {
+            savepoints.pop();
+        }
+        runActions(savepoints.isEmpty() ? 0 : savepoints.getFirst().actions(), Completion.ROLLED_BACK);
     }
 
     @Override

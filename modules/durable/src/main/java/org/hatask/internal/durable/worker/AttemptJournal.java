@@ -180,8 +180,7 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
 
     @Override
     public <T> Optional<T> checkpoint(Class<T> type) {
-        Checkpoint latest = transactions.latestCheckpoint();
-        String json = latest.value();
+        String json = transactions.latestValue();
         if (json == null) {
             return Optional.empty();
         }
@@ -224,8 +223,7 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
     }
 
     void requireRoomFor(Change change) {
-        long length =
-                transactions.latestCheckpoint().with(List.of(change), record()).length();
+        long length = transactions.latestLengthWith(change);
         if (!store.fits(length)) {
             throw new TaskStoreException(
                     "The checkpoint of task " + claimed + " is too large for the task store: " + length

@@ -81,7 +81,7 @@ final class AttemptSteps {
         try {
             claimed.markRecordsState();
             transactions.onStep();
-            String stored = transactions.latestCheckpoint().resultOf(name);
+            String stored = transactions.latestResultOf(name);
             Object result = stored == null
                     ? ScopedValue.where(running, names).call(() -> execute(name, type, step, betweenSteps))
                     : read(name, type, stored);

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.within;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
@@ -117,6 +120,25 @@ class CheckpointTest {
         for (int i = 0; i < 1000; i++) {
             assertThat(loaded.resultOf("s" + i)).isEqualTo(whole.resultOf("s" + i));
         }
+    }
+
+    @Test
+    void theLengthIsKnownBeforeAChangeAndAnyOrderOfStepsCoversTheirChildren() {
+        Random random = new Random(1);
+        BitSet covered = new BitSet();
+        for (int i = 0; i < 200; i++) {
+            int from = random.nextInt(1000);
+            Checkpoint.Range children = new Checkpoint.Range(from, from + random.nextInt(8));
+            List<Checkpoint.Change> change =
+                    List.of(new Checkpoint.Change(i % 7 == 0 ? null : "s" + i, "[" + i + "]", children));
+            assertThat(checkpoint.lengthWith(change, task))
+                    .isEqualTo(checkpoint.with(change, task).length());
+            checkpoint = checkpoint.next(change, task);
+            covered.set(children.from(), children.to());
+        }
+
+        assertThat(IntStream.range(0, 1010).filter(checkpoint::covers).toArray())
+                .isEqualTo(covered.stream().toArray());
     }
 
     @Test
