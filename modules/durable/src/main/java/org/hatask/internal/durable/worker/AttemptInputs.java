@@ -8,6 +8,7 @@ import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.submit.FailureSnapshot;
 import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.execute.TaskExecutor;
@@ -16,23 +17,30 @@ import org.jspecify.annotations.Nullable;
 /** Reads the context and the arguments of an attempt from the stored tasks of its {@link Run}. Thread-safe. */
 public final class AttemptInputs {
 
+    private final TaskStore store;
     private final TaskExecutor executor;
     private final TaskCodec codec;
     private final TaskRegistry registry;
     private final List<TaskFeature> features;
 
-    AttemptInputs(DurableDependencies dependencies, List<TaskFeature> features) {
+    AttemptInputs(DurableDependencies dependencies, List<TaskFeature> features, TaskStore store) {
+        this.store = store;
         this.executor = dependencies.executor();
         this.codec = dependencies.codec();
         this.registry = dependencies.registry().get();
         this.features = features;
     }
 
-    /** Returns null if a task that this worker has claimed must run alone. */
+    /** Returns null if a task that this worker has claimed must run alone. May read the store. */
     public @Nullable JoinKey joinKey(TaskDefinition task, TaskRecord record, String worker) {
-        return task.stored().bulk() > 1 && JoinKey.mayJoin(record)
+        return task.stored().bulk() > 1 && JoinKey.mayJoin(record) && !hasCheckpoint(record)
                 ? new JoinKey(record, worker, context(task, record).values())
                 : null;
+    }
+
+    /** A release without {@code bulk} may have saved a checkpoint, whose staged children only the task's own attempt continues. */
+    private boolean hasCheckpoint(TaskRecord record) {
+        return record.attempt() > 1 && store.journal().hasCheckpoint(record.id());
     }
 
     /** A method with {@code bulk} gets no user and no MDC even for one task, so that it behaves the same under load. */

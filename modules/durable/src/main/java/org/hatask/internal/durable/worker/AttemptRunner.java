@@ -110,7 +110,7 @@ public final class AttemptRunner {
         this.dependencies = dependencies;
         this.executor = dependencies.executor();
         this.codec = dependencies.codec();
-        this.inputs = new AttemptInputs(dependencies, features);
+        this.inputs = new AttemptInputs(dependencies, features, store);
         this.features = features;
         this.pollInterval = pollInterval;
         this.nanoTime = nanoTime;
