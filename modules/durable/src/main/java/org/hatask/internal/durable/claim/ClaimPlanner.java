@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.flow.LimitUsage;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.health.Verdict;
 
@@ -125,10 +126,10 @@ final class ClaimPlanner {
     }
 
     private static int prefetch(Demand demand, Map<String, List<Demand>> byLimit) {
-        if (!demand.mayWait() || !demand.limits().stream().allMatch(TaskLimit::holdsOnlyTheKey)) {
+        if (!demand.mayWait()
+                || !demand.limits().stream()
+                        .allMatch(limit -> limit.holdsOnlyTheKey() || LimitUsage.allowsWait(limit))) {
             // A task that waits for a slot may hold back its own key, but must not use up the concurrency of all keys.
-            // A rate
-            // counts the claims, so a task that started late would be too close to the next one.
             return 0;
         } else if (demand.fillsSharedSlots()) {
             // Prefetched tasks would take the last slot whenever it becomes free, even from a higher priority.

@@ -77,6 +77,9 @@ final class TaskPoller {
 
     private final List<String> keyedNames;
 
+    /** The names whose last claim was full. */
+    private final Set<String> inFullClaim = new HashSet<>();
+
     /** The names that may have due tasks. A name is added for each reason to claim, and is removed by a claim that is not full. */
     private final Set<String> pending = ConcurrentHashMap.newKeySet();
 
@@ -240,7 +243,10 @@ final class TaskPoller {
                 claimedTasks.add(claimed).forEach(runner::release);
                 runner.startWaitingTasks();
             }
-            if (!isFull) {
+            if (isFull) {
+                inFullClaim.addAll(plan.names());
+            } else {
+                inFullClaim.removeAll(plan.names());
                 pending.removeAll(plan.names());
                 plan.names().forEach(shortlist::onChanged);
                 announced.removeAll(plan.names());
@@ -288,13 +294,21 @@ final class TaskPoller {
                 demands.add(new Demand(
                         name,
                         free,
-                        takesCommon ? common : claimedTasks.prefetchCount(name),
+                        takesCommon ? common : prefetchCount(name),
                         mayWait(name),
                         claimedTasks.fillsSharedSlots(name),
                         ClusterLimits.applyingTo(name, effective),
                         verdict(name)));
             });
             return demands;
+        }
+
+        /** Under a rate, a claim in advance can slow down a key. So that claim is made only while the slots limit the claims. */
+        private int prefetchCount(String name) {
+            if (ClusterLimits.applyingTo(name, effective).stream().noneMatch(LimitUsage::allowsWait)) {
+                return claimedTasks.prefetchCount(name);
+            }
+            return inFullClaim.contains(name) ? claimedTasks.prefetchCount(name, LimitUsage.MAX_WAIT) : 0;
         }
 
         /** Prefetched tasks of many names take all slots. So each name must be able to join their claim, or its priority would not count. */
@@ -390,7 +404,12 @@ final class TaskPoller {
         List<TaskLimit> ofTask = ClusterLimits.applyingTo(task.name(), request.limits());
         String worker = request.holder().worker();
         JoinKey joinKey = ofTask.isEmpty() ? runner.inputs().joinKey(task, record, worker) : null;
-        return new ClaimedTask(worker, task, record, nanoTime.getAsLong(), request.rank(record), ofTask, joinKey);
+        ClaimedTask claimed =
+                new ClaimedTask(worker, task, record, nanoTime.getAsLong(), request.rank(record), ofTask, joinKey);
+        if (request.inAdvance() && ofTask.stream().anyMatch(LimitUsage::allowsWait)) {
+            claimed.requireStartSoon();
+        }
+        return claimed;
     }
 
     /** Returns whether more tasks may be due than the last claim had capacity for. */

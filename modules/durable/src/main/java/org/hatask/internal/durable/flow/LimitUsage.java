@@ -24,6 +24,9 @@ public final class LimitUsage {
     /** The usual delay of a claim, with a margin. See {@link #tolerance}. */
     private static final long CLAIM_DELAY = 25_000;
 
+    /** How long a task that was claimed in advance under a rate may wait for a slot. See {@link #allowsWait}. */
+    public static final Duration MAX_WAIT = Duration.ofNanos(1000 * CLAIM_DELAY);
+
     /** A last start that is further in the future is ignored: the clock was set back, or the value is corrupt. */
     private static final long MAX_CLOCK_JUMP = 60_000_000;
 
@@ -107,15 +110,35 @@ public final class LimitUsage {
                 later.held(limit).forEach((key, count) -> held(limit).merge(key, count, Math::max)));
     }
 
-    public void addStart(String task, String key) {
+    /**
+     * Counts a claimed task.
+     *
+     * @param inAdvance whether the task may wait for a slot. The recorded start then leaves {@link #MAX_WAIT} of the tolerance unused
+     */
+    public void addStart(String task, String key, boolean inAdvance) {
         addHeld(task, key);
         ratesOf(task).forEach(limit -> {
             long at = nextStart(limit, key);
+            if (inAdvance && allowsWait(limit)) {
+                at = Math.max(at, now + CLAIM_DELAY - tolerance(rate(limit)));
+            }
             lastStarts.put(rateId(limit, key), at);
             newStarts.put(
                     rateId(limit, key),
                     new LastStart(instant(at), instant(at + interval(limit) + tolerance(rate(limit)))));
         });
+    }
+
+    /**
+     * Returns whether the limit has a rate that lets a node claim tasks in advance. The wait would use up too much of a period below a
+     * second. A task that waits too long loses its start, which would cost too much with more than a second between two starts.
+     */
+    public static boolean allowsWait(TaskLimit limit) {
+        Rate rate = limit.rate();
+        return rate != null
+                && limit.perKey()
+                && rate.period().toSeconds() >= 1
+                && rate.period().toSeconds() <= rate.count();
     }
 
     public Map<RateId, LastStart> newStarts() {

@@ -169,8 +169,8 @@ public final class AttemptRunner {
         // A MASTER task needs the mastership under which it was claimed.
         boolean hasRole = task.placement().role() != Role.MASTER
                 || (epoch != 0 && first.record().epoch() == epoch);
-        if (!lease.isHeldBy(first.worker()) || !hasRole || !admits(task)) {
-            // The poller checks the same conditions, so the task needs no pause.
+        if (!lease.isHeldBy(first.worker()) || !hasRole || !admits(task) || first.isTooLate()) {
+            // The next claim checks the same conditions, so the task needs no pause.
             finishAll(members, this::releaseInPlace);
         } else if (!dependencies.tryTakeAttempt(
                 task, first.record().failures(), () -> dependencies.alternatives(task))) {
@@ -382,6 +382,7 @@ public final class AttemptRunner {
      * @param thrown the exception of the task's method, for the log; null if there is none
      */
     private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> transition, @Nullable Throwable thrown) {
+        claimed.markEnd(nanoTime.getAsLong());
         claimedTasks.finish(claimed);
         writeFinalChange(claimed, transition, thrown);
         listener.onCapacityChanged(claimed);
@@ -389,6 +390,7 @@ public final class AttemptRunner {
 
     /** Finishes a task whose own transaction has written the final change. */
     private void finishCommitted(ClaimedTask claimed, TaskRecord succeeded) {
+        claimed.markEnd(nanoTime.getAsLong());
         claimedTasks.finish(claimed);
         onStored.accept(new TaskChange(claimed.record(), succeeded));
         claimed.setRecord(succeeded);

@@ -14,6 +14,7 @@ import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.context.LogContext;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.flow.LimitUsage;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.transaction.Claim;
 import org.hatask.internal.execute.RerunError;
@@ -72,6 +73,8 @@ public final class ClaimedTask implements Claim {
     private volatile @Nullable Attempt attempt;
     private volatile @Nullable LogContext logContext;
     private volatile long startNanos;
+    private volatile long endNanos;
+    private volatile boolean mustStartSoon;
     private volatile boolean outOfMemory;
     private volatile boolean recordsState;
     private volatile boolean committedBeforeResult;
@@ -181,6 +184,25 @@ public final class ClaimedTask implements Claim {
 
     void markStart(long nowNanos) {
         startNanos = nowNanos;
+    }
+
+    void markEnd(long nowNanos) {
+        endNanos = nowNanos;
+    }
+
+    /** Returns how long the task has needed its slot. A task that was too late counts with its wait, so that fewer tasks wait next time. */
+    long slotNanos() {
+        return endNanos - (isTooLate() ? claimedNanos : startNanos);
+    }
+
+    /** Records that the task was claimed in advance under a rate. After a late start, the next starts of its key would be too close. */
+    public void requireStartSoon() {
+        mustStartSoon = true;
+    }
+
+    /** Returns whether the task has got its slot too late for its rate, and must be released. */
+    boolean isTooLate() {
+        return mustStartSoon && startNanos - claimedNanos > LimitUsage.MAX_WAIT.toNanos();
     }
 
     /** Returns when the task got its slot. */

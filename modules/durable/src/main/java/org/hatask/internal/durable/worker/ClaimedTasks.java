@@ -62,7 +62,7 @@ public final class ClaimedTasks {
     private static final long MAX_PAYLOAD_WITHOUT_SLOT = 8L * ClaimRequest.MAX_BYTES;
 
     /** Does not refer to the task, whose values may be large. */
-    private record Finished(String name, long startNanos) {}
+    private record Finished(String name, long startNanos, long slotNanos) {}
 
     private record Start(String taskId, Instant claimedAt) {}
 
@@ -249,7 +249,7 @@ public final class ClaimedTasks {
                 slotsOf(claimed.task().name()).release(claimed.task().name());
             }
             if (claimed.task().retry().onNodeLoss() != NodeLoss.FAIL) {
-                lastFinished.add(new Finished(claimed.task().name(), claimed.startNanos()));
+                lastFinished.add(new Finished(claimed.task().name(), claimed.startNanos(), claimed.slotNanos()));
             }
             if (lastFinished.size() > MAX_PREFETCH) {
                 lastFinished.remove();
@@ -416,6 +416,17 @@ public final class ClaimedTasks {
             recent += finished.name().equals(name) ? 1 : 0;
         }
         return recent < Math.max(MIN_PREFETCH, startableCount(name)) ? 0 : recent;
+    }
+
+    /** Returns the {@link #prefetchCount} for tasks that must start within this time. Plans with half of the time, as a margin. */
+    public synchronized int prefetchCount(String name, Duration maxWait) {
+        double slotNanos = lastFinished.stream()
+                .filter(finished -> finished.name().equals(name))
+                .mapToLong(Finished::slotNanos)
+                .average()
+                .orElse(0);
+        int perSlot = (int) Math.min(MAX_PREFETCH, maxWait.toNanos() / 2.0 / slotNanos);
+        return Math.min(prefetchCount(name) / 4, perSlot * slotCount(name));
     }
 
     /**

@@ -38,7 +38,8 @@ class ClaimPlannerTest {
             a declaration can forbid a prefetch       | a 1 30 mustNotWait              | none        | [a] 1
             a concurrency forbids a prefetch          | a 1 30 concurrency              | none        | [a] 1
             a concurrency per key allows a prefetch   | a 1 30 perKey                   | none        | [a] 31+
-            a rate per key forbids a prefetch         | a 1 30 perKey rate              | none        | [a] 1
+            a rate per key allows a prefetch          | a 1 30 perKey rate              | none        | [a] 31+
+            a slow rate forbids a prefetch            | a 1 30 perKey slow              | none        | [a] 1
             an order allows a prefetch                | a 1 30 order                    | none        | [a] 31+
             the names of a limit are in one claim     | a 4 0 concurrency; b 1 0 concurrency; c 2 0 | [c] 2 | [a, b, c] 1
             an idle name keeps no order small         | a 0 30 order; b 2 0 order       | none        | [a, b] 30+
@@ -105,6 +106,7 @@ class ClaimPlannerTest {
                         new TaskLimit("order", Set.of("a", "b"), 0, null, false, true),
                         new TaskLimit("perKey", Set.of("a", "b"), 2, null, true, false),
                         new TaskLimit("rate", Set.of("a", "b"), 0, new Rate(9, Duration.ofSeconds(1)), true, false),
+                        new TaskLimit("slow", Set.of("a", "b"), 0, new Rate(9, Duration.ofMinutes(1)), true, false),
                         new TaskLimit("concurrency", Set.of("a", "b"), 5, null, false, false))
                 .filter(limit -> words.contains(limit.name()))
                 .toList();

@@ -363,7 +363,7 @@ public final class ClaimDispatcher {
         ClaimRequest allowed = request.narrowedTo(request.tasks().keySet(), free);
         TaskRows claimed = new JdbcClaim(connections, allowed, now, List.of()).run(session);
         claimed.tasks().sort(request.order());
-        claimed.tasks().forEach(task -> usage.addStart(task.task(), Lane.NO_KEY));
+        claimed.tasks().forEach(task -> usage.addStart(task.task(), Lane.NO_KEY, request.inAdvance()));
         RateTable.save(session, usage);
         return claimed;
     }

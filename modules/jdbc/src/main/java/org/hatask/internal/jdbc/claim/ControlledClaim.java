@@ -440,7 +440,7 @@ final class ControlledClaim {
             taken.add(id);
             takenIds.add(id);
             budget.add(laneTasks.bytes(id));
-            usage.addStart(visit.queue.task(), visit.key());
+            usage.addStart(visit.queue.task(), visit.key(), request.inAdvance());
             if (visit.isOrdered() && !visit.staysFirst) {
                 advanced.add(visit.lane.id());
             }

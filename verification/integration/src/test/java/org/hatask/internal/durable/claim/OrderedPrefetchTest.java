@@ -112,8 +112,14 @@ class OrderedPrefetchTest {
             gate.join();
         }
 
-        @HaTask(delivery = DURABLE, limit = @Limit(ordered = true, rate = "1/1s", perKey = true))
+        @HaTask(delivery = DURABLE, limit = @Limit(ordered = true, rate = "1/1m", perKey = true))
         public void rate(@TaskKey String account) {
+            gate.join();
+        }
+
+        @HaTask(delivery = DURABLE, limit = @Limit(ordered = true, rate = "100/1s", perKey = true))
+        public void fastRate(@TaskKey String account) {
+            STARTS.add(TaskContext.current().taskId());
             gate.join();
         }
 
@@ -183,6 +189,28 @@ class OrderedPrefetchTest {
         assertThat(held()).containsExactly("a1");
         finishAllTasks();
         assertThat(STARTS).containsExactly("a1", "b1", "b2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"25, true", "26, false"})
+    void aTaskUnderARateStartsOnlyIfItGetsItsSlotInTime(int waitMillis, boolean starts) {
+        finishQuickTasks("ledger.fastRate");
+        claim(); // Finds nothing, so the next claim is not in advance.
+        advance(Duration.ofMillis(50));
+        submit("ledger.fastRate", "a1");
+        claim();
+        submit("ledger.fastRate", "b1");
+        claim();
+        assertThat(held()).containsExactlyInAnyOrder("a1", "b1");
+
+        advance(Duration.ofMillis(waitMillis));
+        gate.complete(null);
+
+        if (starts) {
+            await().until(() -> STARTS.contains("b1"));
+        } else {
+            awaitRelease();
+        }
     }
 
     @Test
