@@ -45,7 +45,8 @@ public @interface Limit {
      * every 600 milliseconds. Retries count as starts. By default there is no rate limit.
      *
      * <p>No period has more starts than the count, but the starts of 50 milliseconds may come together. This reserve costs up to 50
-     * milliseconds in each period, so {@code 20/1s} reaches 19 starts a second, and {@code 1200/1m} almost 20.
+     * milliseconds in each period, so {@code 20/1s} reaches 19 starts a second, and {@code 1200/1m} almost 20. With
+     * {@link #perKey()}, a node that is busy with very short tasks reserves up to 25 milliseconds more.
      */
     String rate() default "";
 
