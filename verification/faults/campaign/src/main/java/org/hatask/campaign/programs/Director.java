@@ -3,16 +3,19 @@ package org.hatask.campaign.programs;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.campaign.programs.app.Gate;
+import org.hatask.campaign.programs.history.BulkRun;
 import org.hatask.campaign.programs.history.Event;
 import org.hatask.campaign.programs.history.Event.Kind;
 import org.hatask.campaign.programs.history.Journal;
 import org.hatask.campaign.programs.history.Sample;
 import org.hatask.campaign.programs.history.StoredTask;
 import org.hatask.campaign.programs.scenario.AimedRound;
+import org.hatask.campaign.programs.scenario.Declaration;
 import org.hatask.campaign.programs.scenario.Fault;
 import org.hatask.campaign.programs.scenario.Operation;
 import org.hatask.campaign.programs.scenario.Program;
@@ -48,6 +51,10 @@ record Director(
             case REPLACED_CHECKPOINT -> replaceInTheSnooze();
             case RUN_NOW -> runWaitingTasksNow();
             case CANCELLED_COMMIT -> cancelJustBeforeTheCommit();
+            case BULK, FAILED_BULK -> submitInBulk();
+            case CANCELLED_BULK -> holdOneBulkRun().ifPresent(this::cancelAMember);
+            case CRASHED_BULK -> holdOneBulkRun().ifPresent(run -> strike(run, Fault.Kind.KILL_NODE));
+            case FROZEN_BULK -> holdOneBulkRun().ifPresent(run -> strike(run, Fault.Kind.FREEZE_NODE));
             case FAILED_PARENT -> operator.withoutRetries(this::leaveFailed);
             case HANGING_TASK, SLOT_AFTER_HANG -> hangAndThenFillTheSlots();
             case SUPERSEDED_HERE -> {
@@ -137,6 +144,45 @@ record Director(
         }
         clients.send(round.commands().get(last)).join();
         Polling.until(PATIENCE, () -> events(round.programs().get(last)).anyMatch(Event::stopped));
+    }
+
+    private void submitInBulk() {
+        clients.whilePaused(Declaration.Method.BULK.name(), this::submitAll);
+    }
+
+    /** Returns a run of several tasks, which waits at its gates. The other runs go on. */
+    private Optional<BulkRun> holdOneBulkRun() {
+        submitInBulk();
+        Journal<BulkRun> runs = new Journal<>(directory, BulkRun.class);
+        List<String> ids = round.programs().stream().map(Program::id).toList();
+        Optional<BulkRun> held = Polling.untilPresent(
+                PATIENCE,
+                () -> runs.read().stream()
+                        .filter(run -> run.hasSeveralTasks() && ids.containsAll(run.programs()))
+                        .findFirst());
+        held.ifPresent(run -> round.programs().stream()
+                .filter(program -> !run.programs().contains(program.id()))
+                .forEach(program -> new Gate(directory, program).open()));
+        return held;
+    }
+
+    private void cancelAMember(BulkRun run) {
+        round.commands().stream()
+                .filter(command -> command.program().equals(run.programs().getLast()))
+                .forEach(command -> clients.send(command).join());
+    }
+
+    /** The fault lasts until a task of the run has moved. A frozen run then tries to commit, while its other tasks may still wait. */
+    private void strike(BulkRun run, Fault.Kind fault) {
+        Journal<BulkRun> runs = new Journal<>(directory, BulkRun.class);
+        faults.during(fault, run.node(), () -> {
+            Polling.until(
+                    PATIENCE,
+                    () -> runs.read().stream()
+                            .anyMatch(next -> !next.node().equals(run.node())
+                                    && run.programs().containsAll(next.programs())));
+            round.programs().forEach(program -> new Gate(directory, program).open());
+        });
     }
 
     private void leaveFailed() {

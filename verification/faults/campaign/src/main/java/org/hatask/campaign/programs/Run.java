@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import org.hatask.TaskState;
 import org.hatask.campaign.programs.check.Checker;
 import org.hatask.campaign.programs.check.Situations;
+import org.hatask.campaign.programs.history.BulkRun;
 import org.hatask.campaign.programs.history.Claims;
 import org.hatask.campaign.programs.history.Event;
 import org.hatask.campaign.programs.history.Heartbeat;
@@ -70,6 +71,7 @@ final class Run {
     private final Faults faults;
     private final JdbcTemplate jdbc;
     private final Journal<Event> events;
+    private final Journal<BulkRun> bulkRuns;
     private final Journal<Heartbeat> heartbeats;
 
     private Run(Scenario scenario, Path directory, ProgramCluster cluster, ExecutorService threads) throws IOException {
@@ -83,6 +85,7 @@ final class Run {
         this.faults = new Faults(scenario, cluster, operator, threads);
         this.jdbc = new JdbcTemplate(new DriverManagerDataSource(cluster.databaseUrl()));
         this.events = new Journal<>(directory, Event.class);
+        this.bulkRuns = new Journal<>(directory, BulkRun.class);
         this.heartbeats = new Journal<>(directory, Heartbeat.class);
     }
 
@@ -201,6 +204,7 @@ final class Run {
         return new Recording(
                 start,
                 events.read(),
+                bulkRuns.read(),
                 heartbeats.read(),
                 clients.answers(),
                 clients.pauses(),

@@ -31,6 +31,8 @@ class ProgramsIT {
             Situation.REPLACED_CHECKPOINT,
             Situation.PRIORITY,
             Situation.CANCELLED_COMMIT,
+            Situation.BULK,
+            Situation.CANCELLED_BULK,
             Situation.SUPERSEDED_HERE,
             Situation.BACKLOG);
 

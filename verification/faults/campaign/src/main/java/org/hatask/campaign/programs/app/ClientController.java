@@ -60,9 +60,8 @@ class ClientController {
     Reply submit(@PathVariable("index") int index) {
         Operation.Submit submit = (Operation.Submit) operations.get(index);
         Program program = submit.program();
-        TaskSubmission submission = tasks.prepare(program.task(), program.key(), program)
-                .startAfter(submit.delay())
-                .priority(submit.priority());
+        TaskSubmission submission =
+                BulkTasks.prepare(tasks, program).startAfter(submit.delay()).priority(submit.priority());
         submit.timeToLive().ifPresent(submission::timeToLive);
         submit.idempotencyKey().ifPresent(submission::idempotencyKey);
         if (submit.replaces()) {

@@ -48,7 +48,6 @@ class Interpreter {
     private final JdbcTemplate jdbc;
     private final TransactionTemplate transactions;
     private final JsonLines<Event> events;
-    private final Path counters;
 
     Interpreter(
             RunSettings settings,
@@ -65,11 +64,26 @@ class Interpreter {
         this.jdbc = jdbc;
         this.transactions = transactions;
         this.events = new JsonLines<>(settings.directory(), Event.class);
-        this.counters = Files.createDirectories(settings.directory().resolve(COUNTERS));
+        Files.createDirectories(settings.directory().resolve(COUNTERS));
     }
 
     void run(Program program) {
         new Execution(program).run();
+    }
+
+    /** Returns true for the first calls at this position, in all attempts on all nodes. */
+    static boolean countsUpTo(int times, RunSettings settings, Program program, int position) {
+        try {
+            for (int count = 1; count <= times; count++) {
+                Path file = settings.directory().resolve(COUNTERS, program.id() + "-" + position + "-" + count);
+                if (file.toFile().createNewFile()) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Leaves the program after an interrupt, so that the method can return normally. */
@@ -214,7 +228,7 @@ class Interpreter {
         }
 
         private void submit(Program child) {
-            TaskSubmission submission = tasks.prepare(child.task(), child.key(), child);
+            TaskSubmission submission = BulkTasks.prepare(tasks, child);
             Declaration declaration = scenario.declaration(program.task());
             // Nothing else prevents that a second attempt submits the task again.
             if (!declaration.isParent() && !declaration.isTransactional()) {
@@ -236,20 +250,8 @@ class Interpreter {
             }
         }
 
-        /** Returns true for the first calls at this position, in all attempts on all nodes. */
         private boolean countsUpTo(int times) {
-            try {
-                for (int count = 1; count <= times; count++) {
-                    if (counters.resolve(program.id() + "-" + position + "-" + count)
-                            .toFile()
-                            .createNewFile()) {
-                        return true;
-                    }
-                }
-                return false;
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            return Interpreter.countsUpTo(times, settings, program, position);
         }
 
         private void record(Kind kind, String detail) {

@@ -16,6 +16,11 @@ public class ProgramNode {
         return Scenario.of(settings.seed(), settings.length());
     }
 
+    @Bean
+    static ScopedValue<String> tenant() {
+        return BulkTasks.TENANT;
+    }
+
     public static void main(String[] args) {
         // The default name would select the settings of the fault campaign.
         System.setProperty("spring.config.name", "programs");

@@ -9,7 +9,7 @@ import org.hatask.campaign.programs.scenario.Program;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Has one task for each {@link Declaration.Method}. Their other attributes come from properties. */
+/** Has one task for each {@link Declaration.Method} but {@code BULK}. Their other attributes come from properties. */
 @Component
 public class ProgramTasks {
 
@@ -135,6 +135,11 @@ public class ProgramTasks {
 
     @HaTask(name = "AIMED_BACKLOG", delivery = DURABLE)
     public void aimedBacklog(String unusedKey, Program program) {
+        interpreter.run(program);
+    }
+
+    @HaTask(name = "BULK_PARENT", delivery = DURABLE)
+    public void bulkParent(String unusedKey, Program program) {
         interpreter.run(program);
     }
 }

@@ -10,6 +10,7 @@ import org.hatask.campaign.programs.history.Attempt;
 import org.hatask.campaign.programs.history.Event.Kind;
 import org.hatask.campaign.programs.history.History;
 import org.hatask.campaign.programs.history.Rows.FinishedBatch;
+import org.hatask.campaign.programs.scenario.Declaration;
 import org.hatask.campaign.programs.scenario.Instruction;
 import org.hatask.campaign.programs.scenario.Program;
 
@@ -63,7 +64,13 @@ record BatchPromises(History history, List<Violation> violations) {
 
     private void thenRunsOnceAfterAllChildren(Attempt success, List<FinishedBatch> rounds) {
         List<Program> children = history.program(success).children().toList();
+        long failedInBulk = history.recording().tasks().stream()
+                .filter(task -> success.taskId().equals(task.batchId())
+                        && task.task().equals(Declaration.Method.BULK.name()))
+                .mapToLong(task -> history.failures(task.id()).size())
+                .sum();
         long roundsAtMost = 1
+                + failedInBulk
                 + history.program(success)
                         .children()
                         .flatMap(Program::withDescendants)
@@ -76,8 +83,7 @@ record BatchPromises(History history, List<Violation> violations) {
             problem = Optional.of("It has run too often.");
         } else if (rounds.stream().anyMatch(round -> round.total() != children.size())) {
             problem = Optional.of("The parent has submitted " + children.size() + " children.");
-        } else if (rounds.stream()
-                .anyMatch(round -> !children.stream().allMatch(child -> mayHaveEnded(child, round.startedAt())))) {
+        } else if (failedInBulk == 0 && !rounds.stream().allMatch(round -> mayHaveEnded(children, round))) {
             problem = Optional.of("A child had not finished.");
         } else if (rounds.stream().noneMatch(round -> round.succeeded() == children.size())
                 && !history.mayBeCancelled(success.taskId())) {
@@ -85,6 +91,14 @@ record BatchPromises(History history, List<Violation> violations) {
         }
         problem.ifPresent(evidence -> violations.add(
                 Violation.of("The then task runs exactly once when all children have finished.", evidence, success)));
+    }
+
+    /** Only the start of a bulk run is recorded. */
+    private boolean mayHaveEnded(List<Program> children, FinishedBatch round) {
+        return children.stream()
+                .allMatch(child -> child.isBulk()
+                        ? history.bulkRunsOf(child).stream().anyMatch(run -> run.time() < round.startedAt())
+                        : mayHaveEnded(child, round.startedAt()));
     }
 
     private boolean hasReturned(Program program, long time) {

@@ -27,6 +27,7 @@ public final class Checker {
         new DuePromises(history, violations).check();
         new PlacePromises(history, violations).check();
         new BatchPromises(history, violations).check();
+        new BulkPromises(history, violations).check();
         new CancellationPromises(history, violations).check();
         new SchedulePromises(history, violations).check();
         new FailurePromises(history, violations).check();

@@ -19,7 +19,7 @@ import org.hatask.campaign.programs.scenario.Program;
 record CommitPromises(History history, List<Violation> violations) {
 
     void check() {
-        history.scenario().programs().forEach(program -> {
+        history.scenario().programs().filter(program -> !program.isBulk()).forEach(program -> {
             aTaskHasOneClaimAtATime(program);
             history.success(program).ifPresent(this::anInterruptedAttemptIsNoSuccess);
             for (int position = 0; position < program.instructions().size(); position++) {
@@ -67,7 +67,7 @@ record CommitPromises(History history, List<Violation> violations) {
 
     private void aSuccessHasAnAttempt(StoredTask task) {
         if (task.state() == TaskState.SUCCEEDED
-                && history.declaration(task).isPresent()
+                && history.declaration(task).filter(declared -> !declared.isBulk()).isPresent()
                 && history.attempt(task.id(), task.attempts()).isEmpty()) {
             violations.add(Violation.of(
                     "A task succeeds with its last attempt.",

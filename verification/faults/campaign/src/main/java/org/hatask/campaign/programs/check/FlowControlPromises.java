@@ -113,7 +113,7 @@ record FlowControlPromises(History history, List<Violation> violations) {
 
     private void aPausedNameDoesNotStart(Recording.Pause pause) {
         // An aimed round pauses a name that has no tasks, so no claim can be under way.
-        long lateStart = history.scenario().declaration(pause.task()).method().isAimed() ? 0 : LATE_START;
+        long lateStart = history.scenario().declaration(pause.task()).method().isFixed() ? 0 : LATE_START;
         Interval withoutClaims = new Interval(
                 pause.certainly().from() + lateStart, pause.certainly().to());
         history.attempts().stream()

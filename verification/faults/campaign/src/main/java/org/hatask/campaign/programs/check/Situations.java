@@ -66,6 +66,11 @@ public record Situations(History history) {
             case REPLACED_CHECKPOINT -> superseded(Situations::wasReplacedAfterACheckpoint);
             case EXPIRY -> new SubmissionPromises(history, List.of()).endsAfterExpiry();
             case CANCELLED_COMMIT -> history.answers(Operation.Cancel.class).filter(this::metACommit);
+            case BULK -> new BulkPromises(history, List.of()).joinedCommits();
+            case FAILED_BULK -> new BulkPromises(history, List.of()).failedByOneItem();
+            case CANCELLED_BULK -> new BulkPromises(history, List.of()).cancelledMembers();
+            case CRASHED_BULK -> new BulkPromises(history, List.of()).lostTo(Fault.Kind.KILL_NODE);
+            case FROZEN_BULK -> new BulkPromises(history, List.of()).lostTo(Fault.Kind.FREEZE_NODE);
             case FAILED_PARENT -> history.attempts().stream().filter(this::leftAFailedParent);
             case HANGING_TASK -> history.attempts().stream().filter(this::heldHalfOfTheSlots);
             case SLOT_AFTER_HANG ->

@@ -88,8 +88,10 @@ final class Waits {
 
     private Map<String, List<StoredTask>> queues(Sample sample) {
         return sample.unfinished().stream()
-                .filter(task -> task.state() != TaskState.STAGED
-                        && history.declaration(task).isPresent())
+                .filter(task -> task.state() != TaskState.STAGED)
+                // No attempt shows that a bulk task runs, or takes a slot.
+                .filter(task ->
+                        history.declaration(task).filter(name -> !name.isBulk()).isPresent())
                 .collect(groupingBy(task -> queue(declaration(task), task.id(), task.key())));
     }
 

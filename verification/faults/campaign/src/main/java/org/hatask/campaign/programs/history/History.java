@@ -105,6 +105,18 @@ public final class History {
                 .findFirst();
     }
 
+    /** Returns the runs of a {@linkplain Program#isBulk bulk program}, in order. */
+    public List<BulkRun> bulkRunsOf(Program program) {
+        return recording.bulkRuns().stream()
+                .filter(run -> run.programs().contains(program.id()))
+                .sorted(Comparator.comparingLong(BulkRun::time))
+                .toList();
+    }
+
+    public Program program(String id) {
+        return programs.get(id);
+    }
+
     public Program program(Attempt attempt) {
         return programs.get(attempt.program());
     }

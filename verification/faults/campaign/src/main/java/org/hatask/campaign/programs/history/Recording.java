@@ -13,6 +13,7 @@ import org.hatask.campaign.programs.scenario.Fault;
 public record Recording(
         long start,
         List<Event> events,
+        List<BulkRun> bulkRuns,
         List<Heartbeat> heartbeats,
         List<Answer> answers,
         List<Pause> pauses,

@@ -38,12 +38,14 @@ final class AimedRoundGenerator {
     private final Dice dice;
     private final int nodes;
     private final String node;
+    private final BulkGenerator bulk;
     private int generated;
 
     AimedRoundGenerator(Dice dice, List<String> nodes) {
         this.dice = dice;
         this.nodes = nodes.size();
         this.node = dice.oneOf(nodes);
+        this.bulk = new BulkGenerator(dice, "ab");
     }
 
     List<Declaration> declarations() {
@@ -106,7 +108,7 @@ final class AimedRoundGenerator {
                         node,
                         submissions,
                         commands,
-                        situation.interruptsTasks() ? backlog() : AimedRound.Backlog.NONE));
+                        situation.hasBacklog() ? backlog() : AimedRound.Backlog.NONE));
             }
         }
         return List.copyOf(rounds);
@@ -128,6 +130,10 @@ final class AimedRoundGenerator {
             case REPLACED_CHECKPOINT -> snoozeAndReplacement();
             case EXPIRY -> Stream.of(new Snooze(1, 0), new Throw(1)).map(this::afterItsTimeToLive);
             case CANCELLED_COMMIT -> times(4, i -> submit(Method.AIMED_TRANSACTIONAL, new Write(), new Hold(0)));
+            case BULK -> submitEach(times(31, i -> i == 0 ? bulk.parent(30) : bulk.item()));
+            case FAILED_BULK -> submitEach(times(8, i -> bulk.item("tenant1", new Throw(i == 3 ? 2 : 0))));
+            case CANCELLED_BULK, CRASHED_BULK, FROZEN_BULK ->
+                submitEach(times(8, _ -> bulk.item("tenant1", new Hold(0))));
             case FAILED_PARENT ->
                 Stream.of(submit(Method.AIMED_PARENT, new Instruction.Submit(program(Method.AIMED)), new Throw(1)));
             case HANGING_TASK, SLOT_AFTER_HANG -> times(3, i -> submit(Method.AIMED_HANGING, new Hold(0)));
@@ -226,13 +232,18 @@ final class AimedRoundGenerator {
         Transaction transaction = dice.oneOf(Transaction.NONE, new Transaction(Transaction.End.COMMIT, Duration.ZERO));
         return switch (situation) {
             case RUN_NOW -> Stream.of(new Operation.RunNow(Duration.ZERO, program, transaction));
-            case CANCELLED_COMMIT -> Stream.of(new Operation.Cancel(Duration.ZERO, program, Transaction.NONE));
+            case CANCELLED_COMMIT, CANCELLED_BULK ->
+                Stream.of(new Operation.Cancel(Duration.ZERO, program, Transaction.NONE));
             default -> Stream.of();
         };
     }
 
     private static <T> Stream<T> times(int count, IntFunction<T> element) {
         return IntStream.range(0, count).mapToObj(element);
+    }
+
+    private static Stream<Submit> submitEach(Stream<Program> programs) {
+        return programs.map(program -> submit(program, Duration.ZERO, 0));
     }
 
     private Submit submit(Method method, Instruction... instructions) {

@@ -27,6 +27,9 @@ public record Declaration(
     /** The most slots of one name with Spring Boot's default connection pool. All names together share twice as many. */
     public static final int DEFAULT_SLOTS = 4;
 
+    /** The most tasks of one run of {@link Method#BULK}. */
+    public static final int BULK_SIZE = 10;
+
     /** The name of the task that runs when a batch has finished. */
     public static final String THEN = "then";
 
@@ -62,7 +65,10 @@ public record Declaration(
         AIMED_WITHOUT_RERUN(false, false),
         AIMED_TIMEOUT(false, false),
         AIMED_HANGING(false, false),
-        AIMED_BACKLOG(false, false);
+        AIMED_BACKLOG(false, false),
+        // All rounds use these.
+        BULK(true, false),
+        BULK_PARENT(false, false);
 
         private final boolean transactional;
         private final boolean keyed;
@@ -76,7 +82,8 @@ public record Declaration(
             return keyed;
         }
 
-        public boolean isAimed() {
+        /** Returns whether each seed gives the method the same attributes. */
+        public boolean isFixed() {
             return compareTo(AIMED) >= 0;
         }
     }
@@ -116,6 +123,10 @@ public record Declaration(
 
     public boolean isTransactional() {
         return method.transactional;
+    }
+
+    public boolean isBulk() {
+        return method == Method.BULK;
     }
 
     public boolean isOrdered() {

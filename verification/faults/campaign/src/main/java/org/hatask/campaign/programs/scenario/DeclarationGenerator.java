@@ -30,7 +30,7 @@ final class DeclarationGenerator {
 
     List<Declaration> generate() {
         return Arrays.stream(Method.values())
-                .filter(method -> !method.isAimed())
+                .filter(method -> !method.isFixed())
                 .map(this::declare)
                 .toList();
     }

@@ -44,6 +44,7 @@ public sealed interface Instruction {
     /**
      * Holds the first attempt, whatever interrupts it, until a later attempt or the director opens the program's gate. The later attempt
      * then works for the given time, in which the first one tries the next instruction, and shows with a checkpoint that it still has its claim.
+     * In a bulk task, it holds each run that has several tasks, and only the director opens the gate.
      */
     record Hold(int millisOfLaterAttempt) implements Instruction {}
 

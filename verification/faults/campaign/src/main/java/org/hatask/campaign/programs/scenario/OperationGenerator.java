@@ -12,34 +12,60 @@ final class OperationGenerator {
 
     private final Dice dice;
 
-    /** Separate, so that the schedules do not change the other inputs of the fixed seeds. */
-    private final Dice scheduleDice;
+    /** Separate, so that the schedules and the bulk tasks do not change the other inputs of the fixed seeds. */
+    private final Dice extraDice;
 
     private final Capacity capacity;
     private final List<Operation> operations = new ArrayList<>();
 
-    OperationGenerator(Dice dice, Dice scheduleDice, Capacity capacity) {
+    OperationGenerator(Dice dice, Dice extraDice, Capacity capacity) {
         this.dice = dice;
-        this.scheduleDice = scheduleDice;
+        this.extraDice = extraDice;
         this.capacity = capacity;
     }
 
     List<Operation> generate(List<Round> rounds) {
         rounds.forEach(this::addRound);
         rounds.forEach(this::addChangesOfSchedules);
+        rounds.forEach(this::addBulkTasks);
         operations.sort(Comparator.comparing(Operation::at));
         return List.copyOf(operations);
     }
 
     private void addChangesOfSchedules(Round round) {
-        for (Duration at = round.from(); at.compareTo(round.to()) < 0; at = at.plus(scheduleDice.millis(1, 600))) {
+        for (Duration at = round.from(); at.compareTo(round.to()) < 0; at = at.plus(extraDice.millis(1, 600))) {
             operations.add(new Operation.ChangeSchedule(
                     at,
-                    scheduleDice.between(0, Operation.ChangeSchedule.SCHEDULES - 1),
-                    scheduleDice.oneOf(Operation.ChangeSchedule.Action.values()),
-                    scheduleDice.between(1, 1000),
-                    transaction(scheduleDice)));
+                    extraDice.between(0, Operation.ChangeSchedule.SCHEDULES - 1),
+                    extraDice.oneOf(Operation.ChangeSchedule.Action.values()),
+                    extraDice.between(1, 1000),
+                    transaction(extraDice)));
         }
+    }
+
+    /** Adds batches, and bursts of tasks that become due together, because a node joins only the tasks of one claim. */
+    private void addBulkTasks(Round round) {
+        BulkGenerator programs = new BulkGenerator(extraDice, "b" + round.from().toSeconds() + ".");
+        for (Duration at = round.from(); at.compareTo(round.to()) < 0; at = at.plus(extraDice.millis(1000, 4000))) {
+            if (extraDice.chance(0.5)) {
+                addBulkSubmission(at, programs.parent(extraDice.between(5, 25)), Duration.ZERO);
+                continue;
+            }
+            for (int i = extraDice.between(4, 8); i > 0; i--) {
+                Program program = programs.item();
+                addBulkSubmission(at, program, Duration.ofSeconds(1));
+                if (extraDice.chance(0.2)) {
+                    Duration later = at.plus(extraDice.millis(900, 1500));
+                    operations.add(new Operation.Cancel(later, program.id(), Transaction.NONE));
+                }
+            }
+        }
+    }
+
+    private void addBulkSubmission(Duration at, Program program, Duration delay) {
+        Transaction transaction = extraDice.chance(0.2) ? transaction(extraDice) : Transaction.NONE;
+        operations.add(
+                new Operation.Submit(at, program, transaction, delay, 0, Optional.empty(), Optional.empty(), false));
     }
 
     private void addRound(Round round) {

@@ -9,10 +9,15 @@ import java.util.stream.Stream;
  *
  * @param id unique in the scenario
  * @param task the name of the task that runs this program
- * @param key the task key, which only some task names use
+ * @param key the task key, which only some task names use; the tenant of a bulk task
  * @param instructions an instruction's index is its <em>position</em>
  */
 public record Program(String id, String task, String key, List<Instruction> instructions) {
+
+    /** Returns whether the program has runs that it may share with others, and no attempts in the history. */
+    public boolean isBulk() {
+        return task.equals(Declaration.Method.BULK.name());
+    }
 
     public Stream<Program> children() {
         return instructions.stream()

@@ -44,7 +44,8 @@ public record Scenario(
                         dice, new Dice(~seed), new Capacity(declarations, nodes.size()))
                 .generate(rounds);
         AimedRoundGenerator aimed = new AimedRoundGenerator(dice, nodes);
-        List<Declaration> all = Stream.concat(declarations.stream(), aimed.declarations().stream())
+        List<Declaration> all = Stream.of(declarations, aimed.declarations(), BulkGenerator.declarations())
+                .flatMap(List::stream)
                 .toList();
         return new Scenario(seed, length, nodes, coordination, all, aimed.generate(), rounds, operations, faults);
     }

@@ -16,6 +16,9 @@ public enum Situation {
     REPLACED_CHECKPOINT("a task with a checkpoint was replaced"),
     EXPIRY("an attempt snoozed or failed after its time to live"),
     CANCELLED_COMMIT("a cancelled attempt tried to commit"),
+    BULK("a bulk task committed together with others"),
+    FAILED_BULK("one item failed a run of several tasks"),
+    CANCELLED_BULK("a task was cancelled in a run of several tasks"),
     FAILED_PARENT("the parent of a batch stayed failed"),
     HANGING_TASK("a hanging attempt held half of the slots"),
     SLOT_AFTER_HANG("a node used all slots again after a hanging attempt had ended"),
@@ -26,7 +29,9 @@ public enum Situation {
     SUPERSEDED_ELSEWHERE("an attempt that another node had superseded tried to write"),
     CUT_OFF_LIMIT("a task with a concurrency limit moved from a disconnected node"),
     CUT_OFF_STEP("a superseded attempt came to a step on a disconnected node"),
-    BACKLOG("an interrupted task had a backlog behind it");
+    BACKLOG("an interrupted task had a backlog behind it"),
+    CRASHED_BULK("a run of several tasks lost its node"),
+    FROZEN_BULK("the tasks of one run moved from a frozen node");
 
     private final String description;
 
@@ -34,9 +39,9 @@ public enum Situation {
         this.description = description;
     }
 
-    /** Returns whether this is {@link #CRASH} or a later constant, all of which stop a node that runs tasks. */
-    boolean interruptsTasks() {
-        return compareTo(CRASH) >= 0;
+    /** Returns whether this is a constant from {@link #CRASH} to {@link #BACKLOG}, whose faults also meet a backlog. */
+    boolean hasBacklog() {
+        return compareTo(CRASH) >= 0 && compareTo(BACKLOG) <= 0;
     }
 
     public String description() {

@@ -76,6 +76,7 @@ class SubscriptionsTest {
                 .map(task -> StoredTask.of(task, Instant.now()))
                 .toList();
         return new Recording(
-                0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), rows, List.of(), runs);
+                0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), rows,
+                List.of(), runs);
     }
 }

@@ -304,6 +304,7 @@ class CheckerTest {
         Recording recording = new Recording(
                 0,
                 events,
+                List.of(),
                 heartbeats,
                 answers,
                 List.of(),
