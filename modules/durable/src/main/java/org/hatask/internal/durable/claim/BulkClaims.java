@@ -12,9 +12,12 @@ import org.hatask.internal.durable.worker.JoinKey;
 /**
  * Adds tasks to a full claim until they fill the runs of a method with {@code bulk}. The first claim counts slots, as for any other name,
  * so that priorities decide which name gets a slot. Further tasks are claimed only while the tasks do join, because those of
- * interleaved tenants would each wait for a slot.
+ * many interleaved tenants would each wait for a slot.
  */
 final class BulkClaims {
+
+    /** A claim doubles until it shows whether tasks join, but only while it has fewer groups than this. */
+    private static final int MANY_GROUPS = 8;
 
     private BulkClaims() {}
 
@@ -31,12 +34,18 @@ final class BulkClaims {
                 ClaimPlanner.maxSizeFor(payloadLength / first.size()),
                 first.size() * first.getFirst().task().stored().bulk());
         List<ClaimedTask> claimed = new ArrayList<>(first);
-        // One task does not show whether tasks join.
-        if (wanted > 1 && claimed.size() == 1 && claimed.getFirst().joinKey() != null) {
-            claimed.addAll(claim.apply(1));
-        }
-        if (wanted > claimed.size() && claimed.size() >= 2 * groups(claimed).size()) {
-            var _ = claim.apply(wanted - claimed.size());
+        boolean mayFindMore = first.stream().anyMatch(task -> task.joinKey() != null);
+        while (mayFindMore && claimed.size() < wanted) {
+            int groups = groups(claimed).size();
+            boolean joins = claimed.size() >= 2 * groups;
+            if (!joins && groups >= MANY_GROUPS) {
+                return;
+            }
+            int missing = wanted - claimed.size();
+            int count = joins ? missing : Math.min(missing, claimed.size());
+            List<ClaimedTask> found = claim.apply(count);
+            claimed.addAll(found);
+            mayFindMore = found.size() == count;
         }
     }
 

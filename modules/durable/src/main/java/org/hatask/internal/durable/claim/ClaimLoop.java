@@ -349,6 +349,10 @@ public final class ClaimLoop implements AttemptRunner.Listener {
         if (claimed.hasLostCheckpoint() && !claimed.isHeld()) {
             storeMonitor.onCommitLost("a checkpoint of task " + claimed);
         }
+        if (claimed.joined().size() > 1 && claimed.record().isWaiting()) {
+            // The member of a run that did not succeed is due at once.
+            announce(claimed.task().name());
+        }
         if (!claimed.holdsLimit()) {
             // The end of a suspect may allow the claim of other suspects.
             if (claimed.record().nodeDeaths() > 0) {

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.definition.StoredSettings;
 import org.hatask.internal.durable.flow.LimitUsage;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.health.Verdict;
@@ -20,7 +21,8 @@ import org.hatask.internal.health.Verdict;
  */
 final class ClaimPlanner {
 
-    static final int MAX_CLAIM_SIZE = 100;
+    /** One claim can fill a run. */
+    private static final int MAX_CLAIM_SIZE = StoredSettings.MAX_BULK;
 
     /** After this many claims by priority, one claim first takes the overdue tasks, so that low priorities get starts too. */
     private static final int CLAIMS_BY_PRIORITY = 4;

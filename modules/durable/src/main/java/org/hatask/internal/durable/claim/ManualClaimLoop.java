@@ -81,10 +81,10 @@ public final class ManualClaimLoop {
     private boolean runNext(Set<String> names, DueNames due) {
         ClaimRequest request = poller.requestForOne(names);
         List<TaskRecord> records = store.claim(request);
-        for (TaskRecord record : records) {
-            BulkClaims.groups(withFurtherTasks(poller.toClaimed(record, request), request))
+        for (ClaimedTask first : poller.toClaimed(records, request)) {
+            BulkClaims.groups(withFurtherTasks(first, request))
                     .forEach(this::run);
-            due.onChanged(record.task());
+            due.onChanged(first.task().name());
         }
         return !records.isEmpty();
     }
@@ -94,8 +94,8 @@ public final class ManualClaimLoop {
         List<ClaimedTask> claimed = new ArrayList<>(List.of(first));
         int further = first.task().stored().bulk() - 1;
         if (first.joinKey() != null && further > 0) {
-            store.claim(request.narrowedTo(Set.of(first.task().name()), further))
-                    .forEach(record -> claimed.add(poller.toClaimed(record, request)));
+            ClaimRequest ofName = request.narrowedTo(Set.of(first.task().name()), further);
+            claimed.addAll(poller.toClaimed(store.claim(ofName), ofName));
         }
         return claimed;
     }
@@ -111,7 +111,7 @@ public final class ManualClaimLoop {
         TaskRecord record = store.change(due.id(), task -> request.claim(task, store.now()))
                 .orElseThrow()
                 .after();
-        ClaimedTask claimed = poller.toClaimed(record, request);
+        ClaimedTask claimed = poller.toClaimed(List.of(record), request).getFirst();
         run(List.of(claimed));
         return claimed.attempt() != null;
     }

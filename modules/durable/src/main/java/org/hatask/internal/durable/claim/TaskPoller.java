@@ -42,6 +42,7 @@ import org.hatask.internal.durable.worker.JoinKey;
 import org.hatask.internal.durable.worker.WorkerLease;
 import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.health.Verdict;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the rounds of claims. For each claim, the poller collects the state of this node, asks the {@link ClaimPlanner}, and starts the tasks
@@ -234,7 +235,7 @@ final class TaskPoller {
             planner.onClaimed(records.size(), ClaimRequest.payloadLength(records));
             records.forEach(record -> shortlist.onChanged(record.task()));
             boolean isFull = request.isFilledBy(records);
-            List<ClaimedTask> claimed = new ArrayList<>(toClaimed(records, request));
+            List<ClaimedTask> claimed = new ArrayList<>(accept(records, request));
             try {
                 if (isFull) {
                     fillRuns(claimed, request);
@@ -267,16 +268,14 @@ final class TaskPoller {
             served.addAll(byName.keySet());
             byName.forEach((name, first) -> BulkClaims.fillRuns(first, count -> {
                 ClaimRequest further = request.narrowedTo(Set.of(name), count);
-                List<ClaimedTask> found = toClaimed(store.claim(further, pacer::retrySoon), further);
+                List<ClaimedTask> found = accept(store.claim(further, pacer::retrySoon), further);
                 claimed.addAll(found);
                 return found;
             }));
         }
 
-        private List<ClaimedTask> toClaimed(List<TaskRecord> records, ClaimRequest request) {
-            return reconciler.withoutRepeatedClaims(records).stream()
-                    .map(record -> TaskPoller.this.toClaimed(record, request))
-                    .toList();
+        private List<ClaimedTask> accept(List<TaskRecord> records, ClaimRequest request) {
+            return toClaimed(reconciler.withoutRepeatedClaims(records), request);
         }
 
         private List<Demand> demands() {
@@ -399,11 +398,18 @@ final class TaskPoller {
         return new ClaimRequest(holder, executable, Set.of(), 1, false, effective, null, Integer.MAX_VALUE);
     }
 
-    ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
+    List<ClaimedTask> toClaimed(List<TaskRecord> records, ClaimRequest request) {
+        Map<String, JoinKey> keys = runner.inputs().joinKeys(records, request.holder().worker());
+        return records.stream()
+                .map(record -> toClaimed(record, request, keys.get(record.id())))
+                .toList();
+    }
+
+    private ClaimedTask toClaimed(TaskRecord record, ClaimRequest request, @Nullable JoinKey key) {
         TaskDefinition task = definition(record.task());
         List<TaskLimit> ofTask = ClusterLimits.applyingTo(task.name(), request.limits());
         String worker = request.holder().worker();
-        JoinKey joinKey = ofTask.isEmpty() ? runner.inputs().joinKey(task, record, worker) : null;
+        JoinKey joinKey = ofTask.isEmpty() ? key : null;
         ClaimedTask claimed =
                 new ClaimedTask(worker, task, record, nanoTime.getAsLong(), request.rank(record), ofTask, joinKey);
         if (request.inAdvance() && ofTask.stream().anyMatch(LimitUsage::allowsWait)) {

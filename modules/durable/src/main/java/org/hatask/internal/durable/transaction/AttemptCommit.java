@@ -119,11 +119,11 @@ final class AttemptCommit {
             throw new TaskStoreException(
                     "The transaction of task " + claim.record() + " was rolled back after its timeout. Stop the attempt.", null);
         }
-        if (state != State.OPEN || !transaction.reachesStore()) {
+        if (state != State.OPEN) {
             return false;
         }
-        state = State.WRITTEN;
-        return true;
+        state = transaction.reachesStore() ? State.WRITTEN : State.ENDED;
+        return state == State.WRITTEN;
     }
 
     /** Returns whether {@link #write} has begun. */

@@ -1,7 +1,9 @@
 package org.hatask.internal.durable.worker;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.TaskCodec;
@@ -31,16 +33,24 @@ public final class AttemptInputs {
         this.features = features;
     }
 
-    /** Returns null if a task that this worker has claimed must run alone. May read the store. */
-    public @Nullable JoinKey joinKey(TaskDefinition task, TaskRecord record, String worker) {
-        return task.stored().bulk() > 1 && JoinKey.mayJoin(record) && !hasCheckpoint(record)
-                ? new JoinKey(record, worker, context(task, record).values())
-                : null;
-    }
-
-    /** A release without {@code bulk} may have saved a checkpoint, whose staged children only the task's own attempt continues. */
-    private boolean hasCheckpoint(TaskRecord record) {
-        return record.attempt() > 1 && store.journal().hasCheckpoint(record.id());
+    /** Returns the keys of those claimed tasks that may join others, by their ids. May read the store. */
+    public Map<String, JoinKey> joinKeys(List<TaskRecord> claimed, String worker) {
+        Map<String, JoinKey> keys = new HashMap<>();
+        List<String> retries = new ArrayList<>();
+        for (TaskRecord record : claimed) {
+            TaskDefinition task = registry.find(record.task()).orElseThrow();
+            if (task.stored().bulk() > 1 && JoinKey.mayJoin(record)) {
+                keys.put(record.id(), new JoinKey(record, worker, context(task, record).values()));
+                if (record.attempt() > 1) {
+                    retries.add(record.id());
+                }
+            }
+        }
+        if (!retries.isEmpty()) {
+            // A release without bulk may have saved a checkpoint, whose children only the task's own attempt continues.
+            keys.keySet().removeAll(store.journal().advancingClaims(retries).keySet());
+        }
+        return keys;
     }
 
     /** A method with {@code bulk} gets no user and no MDC even for one task, so that it behaves the same under load. */

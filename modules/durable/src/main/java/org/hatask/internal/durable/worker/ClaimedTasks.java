@@ -210,11 +210,18 @@ public final class ClaimedTasks {
         if (key == null) {
             return List.of(first);
         }
-        Stream<ClaimedTask> others = waiting.stream()
-                .filter(other -> other != first && key.equals(other.joinKey()));
-        return Stream.concat(Stream.of(first), others)
-                .limit(first.task().stored().bulk())
-                .toList();
+        List<ClaimedTask> members = new ArrayList<>(List.of(first));
+        long payload = first.record().payloadLength();
+        for (ClaimedTask other : waiting) {
+            if (members.size() == first.task().stored().bulk() || payload >= ClaimRequest.MAX_BYTES) {
+                break;
+            }
+            if (other != first && key.equals(other.joinKey())) {
+                members.add(other);
+                payload += other.record().payloadLength();
+            }
+        }
+        return members;
     }
 
     /**
@@ -271,12 +278,12 @@ public final class ClaimedTasks {
     /** Returns the ids of the tasks that must not start here, because their earlier attempts hold half of the slots of their name. */
     public synchronized Set<String> barredIds() {
         Map<String, Integer> kept = new HashMap<>();
+        overdue.forEach(first -> first.joined().forEach(member -> kept.merge(member.record().id(), 1, Integer::sum)));
         Set<String> barred = new HashSet<>();
         for (ClaimedTask claimed : overdue) {
             String id = claimed.record().id();
-            // Any member of a joined run may be the cause.
-            if (claimed.joined().size() == 1
-                    && 2 * kept.merge(id, 1, Integer::sum) >= slotCount(claimed.task().name())) {
+            // Only an attempt of its own shows that a task is the one that hangs.
+            if (claimed.joined().size() == 1 && 2 * kept.getOrDefault(id, 0) >= slotCount(claimed.task().name())) {
                 barred.add(id);
             }
         }

@@ -8,14 +8,15 @@ import org.hatask.internal.durable.submit.OnFailure;
 /**
  * Holds the values that claimed tasks of a method with {@code bulk} must share to join one {@link Run}.
  *
+ * @param attempt the number of the attempt, which the method can read
  * @param values the registered values of the context, such as the tenant
  * @param skipsDefaultHandler the setting that the tasks which the method submits inherit
  */
 public record JoinKey(
-        String task, String worker, long epoch, int priority, String values, boolean skipsDefaultHandler) {
+        String task, String worker, long epoch, int priority, int attempt, String values, boolean skipsDefaultHandler) {
 
     JoinKey(TaskRecord task, String worker, String values) {
-        this(task.task(), worker, task.epoch(), task.flow().priority(), values, OnFailure.skipsDefault(task.onFailure()));
+        this(task.task(), worker, task.epoch(), task.flow().priority(), task.attempt(), values, OnFailure.skipsDefault(task.onFailure()));
     }
 
     /**
