@@ -11,7 +11,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TimeZone;
+import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.internal.codec.format.JdkClasses;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,9 @@ public final class JdkTypes {
 
     /** The public supertypes of JDK-internal implementation classes. The first match applies. */
     private static final Map<Class<?>, JdkType> FAMILIES = new LinkedHashMap<>();
+
+    /** Remembers the searches in the families. The keys are classes of the JDK, so no class loader is kept alive. */
+    private static final Map<Class<?>, Optional<JdkType>> BY_FAMILY = new ConcurrentHashMap<>();
 
     static {
         JdkValues.all().forEach(type -> BY_CLASS.put(type.key(), type));
@@ -47,6 +52,10 @@ public final class JdkTypes {
         if (exact != null || !JdkClasses.isJdkClass(type)) {
             return exact;
         }
+        return BY_FAMILY.computeIfAbsent(type, _ -> Optional.ofNullable(ofFamily(type))).orElse(null);
+    }
+
+    private static @Nullable JdkType ofFamily(Class<?> type) {
         Class<?> standardContainer = JdkClasses.standardClass(type);
         return FAMILIES.entrySet().stream()
                 .filter(family -> family.getKey().isAssignableFrom(type))
