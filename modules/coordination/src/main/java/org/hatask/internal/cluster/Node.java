@@ -1,5 +1,6 @@
 package org.hatask.internal.cluster;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.net.URI;
 import java.time.Instant;
 import java.util.Collections;
@@ -121,6 +122,12 @@ public record Node(
     /** Returns whether this node accepts no tasks, and has neither a web server nor a link port, like a one-off command. */
     public boolean runsAsCommand() {
         return !acceptsTasks && !acceptsLinks() && uri.getPort() < 0;
+    }
+
+    /** Returns whether this node neither accepts nor has tasks, like an application that imports the tasks of another. */
+    @JsonIgnore
+    public boolean isClient() {
+        return !acceptsTasks && tasks != null && tasks.isEmpty();
     }
 
     /** Returns whether the shutdown of this node has begun. */

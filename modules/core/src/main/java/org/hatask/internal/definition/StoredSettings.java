@@ -7,7 +7,8 @@ import org.hatask.HaTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of the durable tasks and scheduled runs of a task. The default time limits of direct calls do not apply to them.
+ * The settings of the durable tasks and scheduled runs of a task. The default time limits of direct calls do not apply to them. An
+ * imported task has neither {@code then} nor {@code onFailure}, because the executing application decides them.
  *
  * @param timeout the maximum duration of one attempt, or {@link TaskDefinition#NO_LIMIT}
  * @param slowAfter the duration after which an attempt appears in the status, or {@link TaskDefinition#NO_LIMIT}
@@ -45,8 +46,8 @@ public record StoredSettings(
                 requireNonNullElse(task.slowAfter(), TaskDefinition.NO_LIMIT),
                 NodeConcurrency.find(task.beanName(), task.beanClass(), task.method(), task.placeholders()),
                 retention,
-                then(task),
-                taskName(task, override.onFailure(), annotation.onFailure()),
+                task.isImported() ? null : then(task),
+                task.isImported() ? null : taskName(task, override.onFailure(), annotation.onFailure()),
                 bulk(task));
     }
 

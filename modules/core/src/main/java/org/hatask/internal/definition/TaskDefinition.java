@@ -38,6 +38,14 @@ public record TaskDefinition(
     /** A task with at least this timeout is called too rarely to measure a node's health by the rate of slow calls. */
     public static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
+    /** Starts the name of the bean for an imported interface. The name of the interface follows. */
+    public static final String IMPORT_PREFIX = "haImport:";
+
+    /** Returns whether this node only calls the task, which another application executes. */
+    public boolean isImported() {
+        return signature.beanName().startsWith(IMPORT_PREFIX);
+    }
+
     /** Returns the labels that a member lacks for this task, by the requirements of that member's application version. */
     public Set<String> labelsMissingOn(Node node) {
         return node.missingLabels().ofTask(name);

@@ -39,6 +39,10 @@ record TaskMethod(
     /** The longest duration that fits into a {@code long} of nanoseconds, which is the engine's unit. */
     private static final Duration MAX_DURATION = Duration.ofNanos(Long.MAX_VALUE);
 
+    boolean isImported() {
+        return beanName.startsWith(TaskDefinition.IMPORT_PREFIX);
+    }
+
     boolean isDurable() {
         return annotation.delivery() == Delivery.DURABLE;
     }

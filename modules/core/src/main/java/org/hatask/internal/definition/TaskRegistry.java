@@ -11,11 +11,16 @@ import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.cluster.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
-/** The tasks of this node by name. Immutable. */
+/**
+ * The tasks of this node by name. The registry of a <em>client</em> holds the tasks that the client imports from another
+ * application. Immutable.
+ */
 public final class TaskRegistry {
 
-    private final Map<String, TaskDefinition> tasks;
+    private static final TaskRegistry EMPTY = new TaskRegistry(List.of());
 
+    private final Map<String, TaskDefinition> tasks;
+    private final boolean isClient;
     private final List<TaskLimit> limits;
     private final @Nullable TaskDefinition defaultFailureHandler;
 
@@ -37,9 +42,31 @@ public final class TaskRegistry {
         Map<String, TaskDefinition> byName = new TreeMap<>();
         definitions.forEach(task -> byName.put(task.name(), task));
         this.tasks = Collections.unmodifiableMap(byName);
-        this.limits = DeclaredLimits.of(byName.values(), configuredLimits);
+        this.isClient = definitions.stream().anyMatch(TaskDefinition::isImported);
+        // The workers decide the limits, whose values may be only in their properties.
+        this.limits = isClient ? List.of() : DeclaredLimits.of(byName.values(), configuredLimits);
         this.defaultFailureHandler = onFailure == null ? null : tasks.get(onFailure);
         new FollowUpCheck(this).check(onFailure);
+    }
+
+    /** Returns whether this node imports its tasks. */
+    public boolean isClient() {
+        return isClient;
+    }
+
+    /** Returns the tasks that this node announces to other nodes and executes. A client has none. */
+    public TaskRegistry executable() {
+        return isClient ? EMPTY : this;
+    }
+
+    /** Returns whether an imported task declares that the limit of the named task is ordered. */
+    public boolean isOrderedByImport(String task) {
+        TaskDefinition imported = isClient ? tasks.get(task) : null;
+        TaskLimit own = imported == null ? null : imported.flow().limit();
+        return own != null
+                && all().stream()
+                        .map(each -> each.flow().limit())
+                        .anyMatch(limit -> limit != null && limit.ordered() && limit.name().equals(own.name()));
     }
 
     /** Returns the task that {@code ha.durable.on-failure} names. */
