@@ -33,6 +33,7 @@ import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.intercept.AdviceOrderPostProcessor;
 import org.hatask.internal.intercept.HaTaskBeanPostProcessor;
+import org.hatask.internal.intercept.TaskImports;
 import org.hatask.internal.intercept.TaskRegistrar;
 import org.hatask.internal.lifecycle.LocalCluster;
 import org.hatask.internal.masteronly.MasterComponents;
@@ -112,6 +113,12 @@ public class HaAutoConfiguration {
                 () -> beans.getBean(Engine.class)
                         .services(beans.getBean(DurableTasks.class), new TransactionCheck(testSupport(beans), beans)),
                 () -> HaDefaults.isStandalone(environment));
+    }
+
+    /** Finds {@link org.hatask.ImportHaTasks}, which cannot use {@code @Import}, because the API does not depend on Spring. */
+    @Bean
+    static TaskImports haTaskImports() {
+        return new TaskImports();
     }
 
     @Bean

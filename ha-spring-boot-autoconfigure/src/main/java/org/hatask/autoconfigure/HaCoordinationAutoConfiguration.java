@@ -1,6 +1,7 @@
 package org.hatask.autoconfigure;
 
 import org.hatask.internal.autoconfigure.properties.HaProperties;
+import org.hatask.internal.autoconfigure.store.ClientCheck;
 import org.hatask.internal.autoconfigure.store.ClusterAccess;
 import org.hatask.internal.autoconfigure.store.ClusterName;
 import org.hatask.internal.autoconfigure.store.CoordinationServer;
@@ -26,6 +27,7 @@ public class HaCoordinationAutoConfiguration {
     /** Selects the store without bean conditions, which Spring AOT would fix at build time. */
     @Bean
     ClusterAccess haClusterAccess(HaProperties properties, ApplicationContext context) {
+        ClientCheck.check(properties, context);
         String cluster = ClusterName.of(properties, context);
         if (ClusterAccess.isInMemory(properties, context)) {
             return ClusterAccess.inMemory(cluster, properties, context);

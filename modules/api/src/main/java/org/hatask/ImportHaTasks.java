@@ -32,8 +32,8 @@ import java.lang.annotation.Target;
  *       method that is no task runs in the client.
  *   <li>A durable task has a {@link HaTask#retry()} or {@link NodeLoss#FAIL}.
  *   <li>No task has a {@link HaTask#group()}, an {@link HaTask#offRole()} or {@code @Scheduled}.
- *   <li>{@code ha.cluster} is set, except on a standalone node. {@code ha.topology} is {@code cluster}, and neither
- *       {@code ha.node.accepts-tasks=true} nor {@code ha.durable.on-failure} is set.
+ *   <li>{@code ha.cluster} is set, except on a standalone node. {@code ha.topology} is {@code cluster}, and
+ *       {@code ha.node.accepts-tasks} is not set to true.
  * </ul>
  *
  * <p>A condition such as {@code @ConditionalOnBean} does not find an imported interface, because Spring evaluates

@@ -128,7 +128,9 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
     private static ConfigurationException noOffSwitch(String setting) {
         return new ConfigurationException(
                 "The " + setting + " is set, but HA Task has no such switch.",
-                "Remove it. To run without a cluster, set ha.standalone=true: each instance is then a master, and runs"
+                "Remove it. For an instance that should call tasks, but run no stored tasks and no schedules, set"
+                        + " ha.node.accepts-tasks=false. To stop those in a test, use @AutoConfigureTestTasks from the test kit."
+                        + " To run without a cluster, set ha.standalone=true: each instance is then a master, and runs"
                         + " every schedule. With ha.standalone=false, the instances form a cluster.");
     }
 

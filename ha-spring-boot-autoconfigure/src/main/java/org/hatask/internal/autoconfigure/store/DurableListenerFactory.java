@@ -1,6 +1,7 @@
 package org.hatask.internal.autoconfigure.store;
 
 import java.lang.reflect.Method;
+import java.util.Map;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.internal.definition.InvalidTaskException;
@@ -41,9 +42,10 @@ public final class DurableListenerFactory implements EventListenerFactory, Order
     @Override
     public ApplicationListener<?> createApplicationListener(String beanName, Class<?> type, Method method) {
         Method declared = AopUtils.getMostSpecificMethod(method, type);
-        TaskDefinition task = beans.getBean(HaTaskBeanPostProcessor.class)
-                .definitions(beanName, type)
-                .get(declared);
+        Map<Method, TaskDefinition> tasks =
+                beans.getBean(HaTaskBeanPostProcessor.class).definitions(beanName, type);
+        // The tasks of an import or a repository are the methods of its interface, not those of its proxy class.
+        TaskDefinition task = tasks.containsKey(declared) ? tasks.get(declared) : tasks.get(method);
         TransactionalEventListener annotation =
                 AnnotatedElementUtils.findMergedAnnotation(declared, TransactionalEventListener.class);
         TransactionPhase phase = annotation == null ? null : annotation.phase();

@@ -177,7 +177,14 @@ public final class StateFormat {
 
     /** Like {@link #values(Map, Class)}, and also allows the classes that the rest of a signature declares. */
     public Values values(Map<String, Type> types, Class<?> declaringClass, Collection<Type> signature) {
+        return values(types, declaringClass, signature, Set.of());
+    }
+
+    /** Like {@link #values(Map, Class, Collection)}, and also allows the classes in further packages and their subpackages. */
+    public Values values(
+            Map<String, Type> types, Class<?> declaringClass, Collection<Type> signature, Set<String> morePackages) {
         Set<String> roots = new HashSet<>(packages);
+        roots.addAll(morePackages);
         roots.add(declaringClass.getPackageName());
         return new Values(types, declaringClass.getClassLoader(), roots, signature);
     }

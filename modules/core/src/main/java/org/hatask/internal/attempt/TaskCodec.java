@@ -23,6 +23,7 @@ import org.hatask.internal.codec.format.UnknownField;
 import org.hatask.internal.codec.format.UnknownField.Policy;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.initial.InitialValues;
+import org.hatask.internal.definition.Signature;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.text.Surrogates;
 import org.hatask.spi.TaskMigration;
@@ -110,7 +111,6 @@ public class TaskCodec {
     }
 
     private TaskFormats createFormats(TaskDefinition task) {
-        Class<?> declaringClass = task.signature().method().getDeclaringClass();
         Map<String, Type> arguments = new LinkedHashMap<>();
         Parameter[] parameters = task.signature().method().getParameters();
         for (int i = 0; i < task.signature().parameterTypes().size(); i++) {
@@ -121,37 +121,40 @@ public class TaskCodec {
         error.put("types", String[].class);
         error.put("text", String.class);
         error.put("exception", Throwable.class);
-        List<Type> signature = signature(task);
         Map<Integer, Boolean> optional = new ConcurrentHashMap<>();
         StateFormat ofCalls = task.isDurable() ? storeFormat : format;
-        StateFormat.Values argumentFormat = ofCalls.values(arguments, declaringClass, signature)
+        StateFormat.Values argumentFormat = values(ofCalls, task, arguments)
                 .with(new Layout.Parameters(
                         !arguments.isEmpty() && parameters[0].isNamePresent(),
                         index -> optional.computeIfAbsent(
                                 index,
                                 _ -> InitialValues.mayBeMissing(task.signature().method(), index))));
-        StateFormat.Values resultFormat = ofCalls.values(
-                isVoid(task) ? Map.of() : Map.of("result", task.signature().resultType()), declaringClass, signature);
+        StateFormat.Values resultFormat = values(
+                ofCalls,
+                task,
+                isVoid(task) ? Map.of() : Map.of("result", task.signature().resultType()));
         return new TaskFormats(
                 task.isDurable() ? argumentFormat.forStore() : argumentFormat,
                 task.isDurable() ? resultFormat.forStore() : resultFormat,
-                storeFormat
-                        .values(Map.of("checkpoint", Object.class), declaringClass, signature)
-                        .forStore(),
-                format.values(error, declaringClass, signature));
+                values(storeFormat, task, Map.of("checkpoint", Object.class)).forStore(),
+                values(format, task, error));
+    }
+
+    /** Returns a serializer that allows the classes of the task's signature and packages, and those that further types declare. */
+    private static StateFormat.Values values(
+            StateFormat format, TaskDefinition task, Map<String, Type> types, Type... further) {
+        Signature signature = task.signature();
+        List<Type> declared = new ArrayList<>(signature.parameterTypes());
+        if (!isVoid(task)) {
+            declared.add(signature.resultType());
+        }
+        declared.addAll(List.of(further));
+        return format.values(types, signature.method().getDeclaringClass(), declared, signature.sharedPackages());
     }
 
     /** Returns the format in which this node writes arguments or a result. A disabled schedule counts, because a test can run it. */
     private static StateFormat.Values forWriting(TaskDefinition task, StateFormat.Values values) {
         return task.isDurable() || task.schedule().isDeclared() ? values : values.withRawArrays();
-    }
-
-    private static List<Type> signature(TaskDefinition task) {
-        List<Type> types = new ArrayList<>(task.signature().parameterTypes());
-        if (!isVoid(task)) {
-            types.add(task.signature().resultType());
-        }
-        return types;
     }
 
     private static boolean isVoid(TaskDefinition task) {
@@ -330,10 +333,7 @@ public class TaskCodec {
      */
     public @Nullable Object readResultAs(TaskDefinition reader, String task, String json, Class<?> type) {
         return readResult(
-                task,
-                json.getBytes(StandardCharsets.UTF_8),
-                storeFormat.values(
-                        Map.of("result", type), reader.signature().method().getDeclaringClass(), signature(reader)));
+                task, json.getBytes(StandardCharsets.UTF_8), values(storeFormat, reader, Map.of("result", type)));
     }
 
     private @Nullable Object readResult(String task, byte[] json, StateFormat.@Nullable Values result) {
@@ -392,14 +392,8 @@ public class TaskCodec {
      * @throws CodecException if the result is not serializable
      */
     public byte[] writeStep(TaskDefinition task, Class<?> type, @Nullable Object result) {
-        List<Type> declared = signature(task);
-        declared.add(type);
         try {
-            return storeFormat
-                    .values(
-                            Map.of("result", Object.class),
-                            task.signature().method().getDeclaringClass(),
-                            declared)
+            return values(storeFormat, task, Map.of("result", Object.class), type)
                     .forStore()
                     .write(result);
         } catch (ValueCodecException e) {
@@ -414,9 +408,8 @@ public class TaskCodec {
      * @throws CodecException if the value does not match the type
      */
     public @Nullable Object readSaved(TaskDefinition task, String name, byte[] json, Class<?> type) {
-        StateFormat.Values values = storeFormat
-                .values(Map.of(name, type), task.signature().method().getDeclaringClass(), signature(task))
-                .with(new Layout.Undeclared());
+        StateFormat.Values values =
+                values(storeFormat, task, Map.of(name, type)).with(new Layout.Undeclared());
         return read(task.name(), Kind.CHECKPOINT, values.with(Policy.REFUSE), json)[0];
     }
 

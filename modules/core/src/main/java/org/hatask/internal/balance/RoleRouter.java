@@ -139,6 +139,9 @@ public final class RoleRouter {
     /** Returns why a member may not execute the task, as a clause for a message, or null if the member may. */
     public static @Nullable String exclusionReason(
             ClusterView view, Node node, TaskDefinition task, Partition partition) {
+        if (node.isClient()) {
+            return "the node is a client, which only calls tasks";
+        }
         if (!node.acceptsTasks() && task.placement().role() != Role.ALL) {
             return "the node does not accept tasks (ha.node.accepts-tasks=false)";
         }
@@ -214,9 +217,13 @@ public final class RoleRouter {
                     + MissingLinks.remedy(view.self(), MissingLinks.isPartitioned(view, partition.group())) + ".";
         }
         String members = view.members().stream()
-                .map(node -> node.id() + " " + (view.isMaster(node) ? "(master, " : "(worker, ")
-                        + (node.acceptsTasks() ? node.state().toString() : "accepts no tasks") + ")")
+                .map(node -> node.id() + " (" + describeMember(view, node) + ")")
                 .collect(Collectors.joining(", "));
+        if (task.isImported() && view.members().stream().noneMatch(node -> node.mayHaveTask(task.name()))) {
+            return "No member has this imported task. Members: " + members
+                    + ". Start the executing application with the same ha.cluster and coordination store. In a test,"
+                    + " replace the interface with @MockitoBean, or start both applications with @HaClusterTest.";
+        }
         if (!partition.isCluster()) {
             if (view.master() != null && !view.assignment().groups().containsKey(partition.group())) {
                 return "Group " + partition.group()
@@ -241,5 +248,13 @@ public final class RoleRouter {
             case WORKER -> "No worker is accepting tasks. Members: " + members + ". Start another node.";
             case ANY, ALL -> "No member is accepting tasks. Members: " + members + ".";
         };
+    }
+
+    private static String describeMember(ClusterView view, Node node) {
+        if (node.isClient()) {
+            return "client";
+        }
+        return (view.isMaster(node) ? "master, " : "worker, ")
+                + (node.acceptsTasks() ? node.state().toString() : "accepts no tasks");
     }
 }

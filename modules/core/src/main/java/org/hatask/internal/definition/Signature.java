@@ -5,6 +5,7 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
@@ -28,12 +29,20 @@ import reactor.core.publisher.Mono;
  * @param text the parameter and result types as text, which must be equal on the calling and the executing node
  * @param async whether the method returns a {@code CompletableFuture} or a {@code Mono}, or suspends its
  *     caller until the result arrives, so that the caller does not block
+ * @param sharedPackages the packages of the interfaces through which a client can call the task. Their classes are allowed in its values
  */
 public record Signature(
-        String beanName, Method method, List<Type> parameterTypes, Type resultType, String text, boolean async) {
+        String beanName,
+        Method method,
+        List<Type> parameterTypes,
+        Type resultType,
+        String text,
+        boolean async,
+        Set<String> sharedPackages) {
 
     public Signature {
         parameterTypes = List.copyOf(parameterTypes);
+        sharedPackages = Set.copyOf(sharedPackages);
     }
 
     /** Returns whether the method returns a {@code Mono}. The subscription then executes the task, not the call. */
@@ -47,7 +56,7 @@ public record Signature(
     }
 
     /** Reads the signature, and checks that calls can be intercepted and that their values are serializable. */
-    static Signature read(TaskMethod task, StateFormat format) {
+    static Signature read(TaskMethod task, StateFormat format, Set<String> sharedPackages) {
         Method method = task.method();
         KotlinFunctions.check(task.where(), task.beanClass(), method);
         checkInterceptable(task);
@@ -68,7 +77,7 @@ public record Signature(
         boolean suspends = KotlinFunctions.isSuspending(method) && (!task.isDurable() || result != void.class);
         String text = parameters.stream().map(Type::getTypeName).collect(Collectors.joining(",", "(", ")"))
                 + result.getTypeName();
-        return new Signature(task.beanName(), method, parameters, result, text, async || suspends);
+        return new Signature(task.beanName(), method, parameters, result, text, async || suspends, sharedPackages);
     }
 
     private static void checkInterceptable(TaskMethod task) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Balance;
 import org.hatask.HaTask;
@@ -164,6 +165,32 @@ public final class TaskDefinitionFactory {
         CallsOnThis.check(beanClass, tasks, refusedMethods(beanName, beanClass).keySet(), masterOnly);
     }
 
+    /** Compares the tasks of a bean with their declarations in its interfaces, which a client may import. */
+    public void checkInterfaces(String beanName, Class<?> anyClass) {
+        Class<?> beanClass = ClassUtils.getUserClass(anyClass);
+        annotatedMethods(beanClass).forEach((method, found) -> {
+            TaskMethod task = taskMethod(beanName, beanClass, method, found);
+            importableDeclarations(task).forEach(new ImportRules(task)::checkImplementationOf);
+        });
+    }
+
+    /** Returns the method as a client would see it, for each interface of the bean that declares it as a task with a name. */
+    private Stream<TaskMethod> importableDeclarations(TaskMethod task) {
+        return withSuperinterfaces(ClassUtils.getAllInterfacesForClass(task.beanClass()))
+                .distinct()
+                .flatMap(type -> Arrays.stream(type.getMethods())
+                        .filter(method -> !method.isBridge() && isImplementedBy(method, task))
+                        .flatMap(method -> Stream.ofNullable(findAnnotation(annotatedTypes(type), type, method))
+                                .map(found -> taskMethod(task.beanName(), type, method, found))))
+                .filter(TaskMethod::hasDeclaredName);
+    }
+
+    private static boolean isImplementedBy(Method declared, TaskMethod task) {
+        return declared.getName().equals(task.method().getName())
+                && BridgeMethodResolver.findBridgedMethod(ClassUtils.getMostSpecificMethod(declared, task.beanClass()))
+                        .equals(BridgeMethodResolver.findBridgedMethod(task.method()));
+    }
+
     /**
      * Returns the methods that would be tasks with a {@linkplain TaskMethod#requirement() requirement} if they were public, each with the
      * message that refuses its call.
@@ -254,8 +281,7 @@ public final class TaskDefinitionFactory {
                     "has a control character in its task name '" + OneLine.of(task.name()) + "'.",
                     "Set @HaTask(name) to a name without line breaks, invisible characters and halves of surrogate pairs.");
         }
-        if (placeholders.apply(task.annotation().name()).isBlank()
-                && task.beanName().matches(".*#[1-9][0-9]*")) {
+        if (!task.hasDeclaredName() && task.beanName().matches(".*#[1-9][0-9]*")) {
             throw task.invalid(
                     "takes its task name from the bean name '" + task.beanName() + "'. Spring numbers such beans in the"
                             + " order of their registration, so another release could run this bean's tasks on another bean.",
@@ -263,8 +289,15 @@ public final class TaskDefinitionFactory {
                             + " the old names, let them finish first, or give each bean a subclass that overrides the"
                             + " method with the old name, such as @HaTask(name = \"" + task.name() + "\").");
         }
-        Signature signature = Signature.read(task, format);
+        Set<String> sharedPackages = importableDeclarations(task)
+                .filter(declared -> declared.name().equals(task.name()))
+                .map(declared -> declared.beanClass().getPackageName())
+                .collect(Collectors.toSet());
+        Signature signature = Signature.read(task, format, sharedPackages);
         RetrySettings retry = RetrySettings.read(task, defaults);
+        if (task.isImported()) {
+            new ImportRules(task).checkImport(retry);
+        }
         new BulkCheck(task).check(signature, retry);
         Role role = roles.apply(task.declaredRole());
         Placement placement = Placement.read(task, signature.resultType(), role, defaultBalance, partitions);
@@ -289,17 +322,21 @@ public final class TaskDefinitionFactory {
         Class<?> beanClass = ClassUtils.getUserClass(anyClass);
         // Look up the type annotations only once, because this method runs for every bean during startup.
         Map<Class<?>, HaTask> onTypes = annotatedTypes(beanClass);
-        return MethodIntrospector.selectMethods(beanClass, (Method method) -> {
-            HaTask onMethod = AnnotatedElementUtils.findMergedAnnotation(method, HaTask.class);
-            if (onMethod != null) {
-                return KotlinFunctions.isGeneratedOverload(method) ? null : new FoundAnnotation(onMethod, true);
-            }
-            if (onTypes.isEmpty() || !isBusinessMethod(method) || KotlinFunctions.isGeneratedOverload(method)) {
-                return null;
-            }
-            HaTask onType = annotationOfType(onTypes, beanClass, method);
-            return onType == null ? null : new FoundAnnotation(onType, false);
-        });
+        return MethodIntrospector.selectMethods(
+                beanClass, (Method method) -> findAnnotation(onTypes, beanClass, method));
+    }
+
+    private static @Nullable FoundAnnotation findAnnotation(
+            Map<Class<?>, HaTask> onTypes, Class<?> beanClass, Method method) {
+        HaTask onMethod = AnnotatedElementUtils.findMergedAnnotation(method, HaTask.class);
+        if (onMethod != null) {
+            return KotlinFunctions.isGeneratedOverload(method) ? null : new FoundAnnotation(onMethod, true);
+        }
+        if (onTypes.isEmpty() || !isBusinessMethod(method) || KotlinFunctions.isGeneratedOverload(method)) {
+            return null;
+        }
+        HaTask onType = annotationOfType(onTypes, beanClass, method);
+        return onType == null ? null : new FoundAnnotation(onType, false);
     }
 
     /** Returns the annotations on the class and on its interfaces, starting with the class. */

@@ -43,6 +43,11 @@ record TaskMethod(
         return beanName.startsWith(TaskDefinition.IMPORT_PREFIX);
     }
 
+    /** Returns whether the name of the task is independent of the name of its bean. */
+    boolean hasDeclaredName() {
+        return !resolve(annotation.name()).isBlank();
+    }
+
     boolean isDurable() {
         return annotation.delivery() == Delivery.DURABLE;
     }
@@ -181,6 +186,8 @@ record TaskMethod(
                 + Arrays.stream(method.getParameterTypes())
                         .map(Class::getSimpleName)
                         .collect(Collectors.joining(", ", "(", ")"))
-                + " of bean '" + beanName + "'";
+                + (isImported()
+                        ? " of the imported interface " + beanName.substring(TaskDefinition.IMPORT_PREFIX.length())
+                        : " of bean '" + beanName + "'");
     }
 }

@@ -270,7 +270,7 @@ public final class Dispatcher implements AutoCloseable {
                     taskId);
         }
         List<String> withoutTask = view.members().stream()
-                .filter(node -> !node.mayHaveTask(task.name()))
+                .filter(node -> !node.mayHaveTask(task.name()) && !node.isClient())
                 .map(Node::id)
                 .toList();
         List<String> reported = reportedWithoutTask.put(task.name(), withoutTask);

@@ -320,9 +320,12 @@ final class NodeSearch {
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
         Role role = task.placement().role();
+        String remedy = task.isImported()
+                ? ". Deploy the executing application with the interface that this client imports."
+                : ". Deploy the same version of the application on these nodes.";
         return call.rejected("No node" + (role == Role.ANY ? "" : " with the role " + role)
                 + " can execute task " + task + " (" + call.id() + "): " + why
-                + (incompatibilities.isEmpty() ? "" : ". Deploy the same version of the application on these nodes."));
+                + (incompatibilities.isEmpty() ? "" : remedy));
     }
 
     private Action fail(ClusterView view, boolean noCandidate, String aboutWait) {

@@ -93,6 +93,10 @@ public final class HaTaskBeanPostProcessor extends ProxyingPostProcessor {
         definitions.get().checkCallsOnThis(beanName, type, masterOnly);
     }
 
+    void checkInterfaces(String beanName, Class<?> type) {
+        definitions.get().checkInterfaces(beanName, type);
+    }
+
     void refuseNonPublicSchedules(String beanName, Class<?> type) {
         definitions.get().refuseNonPublicSchedules(beanName, type);
     }

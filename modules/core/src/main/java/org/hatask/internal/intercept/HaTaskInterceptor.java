@@ -63,7 +63,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
      * @param mastership reports whether this node is the master
      * @param durable stores durable calls
      * @param checks report state of the caller that the task will not have
-     * @param submissionCheck authorizes and validates durable calls
+     * @param submissionCheck authorizes and validates durable calls, and all calls of a client
      * @param callerContext finds the user of a subscriber
      */
     public record Services(
@@ -134,7 +134,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         Object result;
         if (CallCapture.offer(task, arguments(task, invocation))) {
             result = resultOfCapturedCall(task);
-        } else if (task.isDurable()) {
+        } else if (task.isDurable() || task.isImported()) {
             result = services.submissionCheck().checkAndSubmit(task, invocation.getArguments(), call);
         } else {
             result = call.submit();

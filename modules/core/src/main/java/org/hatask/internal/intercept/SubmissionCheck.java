@@ -23,7 +23,8 @@ import reactor.core.publisher.Mono;
 /**
  * Runs the method security and the method validation of a durable task before the task is stored, so that the caller
  * gets their exceptions. Calls the bean's own interceptors, and aborts the invocation where the method would start.
- * Rules about the result therefore run only with the task. Thread-safe.
+ * Rules about the result therefore run only with the task. A client also checks its direct calls, because the executing
+ * application may have no method security. Thread-safe.
  */
 public final class SubmissionCheck {
 

@@ -101,6 +101,7 @@ public final class TaskRegistrar {
         Map<String, TaskDefinition> byName = new LinkedHashMap<>();
         TaskWarnings warnings = new TaskWarnings();
         Set<Class<?>> onEveryNode = new LinkedHashSet<>();
+        boolean isClient = TaskImports.isClient(beans);
         for (String beanName : beans.getBeanNamesForType(Object.class, true, false)) {
             // The tasks of a scoped bean are registered under the name of its proxy.
             Class<?> type = ScopedProxyUtils.isScopedTarget(beanName) ? null : typeOf(beanName);
@@ -110,6 +111,11 @@ public final class TaskRegistrar {
             MasterOnly masterOnly = beans.findAnnotationOnBean(definitionName(beanName), MasterOnly.class, false);
             if (masterOnly == null) {
                 onEveryNode.add(type);
+            } else if (isClient) {
+                throw new InvalidTaskException(
+                        "The application has @ImportHaTasks and the @MasterOnly bean '" + beanName
+                                + "', which would never run, because a client never becomes master.",
+                        "Move the bean to the application that executes the tasks.");
             }
             boolean hasTasks = processor.hasTasks(type);
             TaskDefinitionFactory.refuseIgnoredAnnotations(beanName, type, hasTasks);
@@ -117,18 +123,23 @@ public final class TaskRegistrar {
                 continue;
             }
             Object bean = existingInstance(beanName);
-            if (!HaTaskInterceptor.isAlias(bean, beanName)) {
-                requireSharedScope(beanName, type);
-                Collection<TaskDefinition> tasks =
-                        processor.definitionsWithTimings(beanName, type).values();
-                checkProxied(beanName, bean, tasks);
+            if (HaTaskInterceptor.isAlias(bean, beanName)) {
+                continue;
+            }
+            requireSharedScope(beanName, type);
+            Collection<TaskDefinition> tasks =
+                    processor.definitionsWithTimings(beanName, type).values();
+            checkProxied(beanName, bean, tasks);
+            if (!beanName.startsWith(TaskDefinition.IMPORT_PREFIX)) {
+                refuseInClient(isClient, beanName, tasks);
                 if (masterOnly == null) {
                     processor.refuseNonPublicSchedules(beanName, type);
                 }
                 processor.checkCallsOnThis(beanName, type, masterOnly);
+                processor.checkInterfaces(beanName, type);
                 warnings.check(type, tasks);
-                tasks.forEach(task -> add(byName, task));
             }
+            tasks.forEach(task -> add(byName, task));
         }
         if (isSchedulingOn()) {
             onEveryNode.forEach(warnings::checkSchedules);
@@ -142,9 +153,23 @@ public final class TaskRegistrar {
                         byName.keySet());
             }
         }
-        registry = new TaskRegistry(byName.values(), configuredLimits(byName.values()), onFailure);
+        Map<String, LimitSettings> limits = configuredLimits(byName.values());
+        if (isClient && (!limits.isEmpty() || onFailure != null)) {
+            log.warn("The properties ha.limits and ha.durable.on-failure have no effect in an application with"
+                    + " @ImportHaTasks. Set them only in the application that executes the tasks");
+        }
+        registry = new TaskRegistry(byName.values(), limits, isClient ? null : onFailure);
         processor.onTasksCollected(registry());
         warnIfSchedulingIsOff();
+    }
+
+    private static void refuseInClient(boolean isClient, String beanName, Collection<TaskDefinition> tasks) {
+        if (isClient) {
+            throw new InvalidTaskException(
+                    "The application has @ImportHaTasks and tasks of its own: " + tasks + " of bean '" + beanName
+                            + "'. One application executes the tasks of a cluster, and the others are its clients.",
+                    "Move these tasks to the executing application and import them too, or remove their @HaTask.");
+        }
     }
 
     /** Refuses the beans with tasks in a child context that has no HA Task of its own, because nothing intercepts their calls. */
@@ -259,12 +284,19 @@ public final class TaskRegistrar {
 
     private static void add(Map<String, TaskDefinition> byName, TaskDefinition task) {
         TaskDefinition other = byName.putIfAbsent(task.name(), task);
-        if (other != null) {
+        if (other != null && !areSameImport(task, other)) {
             throw new InvalidTaskException(
                     "Two tasks have the name '" + task.name() + "': " + describe(other) + " and " + describe(task)
                             + ".",
                     "Give one of them another name with @HaTask(name = \"…\"); a name must be unique in the application.");
         }
+    }
+
+    /** Two imported interfaces can inherit a task from the same interface. */
+    private static boolean areSameImport(TaskDefinition task, TaskDefinition other) {
+        return task.isImported()
+                && task.signature().method().equals(other.signature().method())
+                && task.signature().text().equals(other.signature().text());
     }
 
     private static String describe(TaskDefinition task) {

@@ -112,6 +112,7 @@ public final class ClusterParts implements AutoCloseable {
     private Placements placements() {
         return engine.get()
                 .tasks()
+                .executable()
                 .placements(Objects.requireNonNullElse(settings.partitions(), Map.of()))
                 .withComponents(engine.get().components().groups());
     }

@@ -250,7 +250,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     }
 
     private LinkTransport newTransport(Connector connector) {
-        TaskReceiver receiver = new TaskReceiver(this::tasks, codec, executor);
+        TaskReceiver receiver = new TaskReceiver(() -> tasks().executable(), codec, executor);
         Supplier<NodeReport> report = () -> HealthReports.own(executor, callCounter)
                 .withEpoch(cluster.election().mastership().heldEpoch());
         return new LinkTransport(
@@ -337,15 +337,16 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
 
     /** Adds the tasks and components of this node to its member record. */
     Node describeSelf(Node announced) {
-        RequiredLabels labels = new RequiredLabels(announced, settings.standalone()).addTasks(tasks().all());
+        TaskRegistry tasks = tasks().executable();
+        RequiredLabels labels = new RequiredLabels(announced, settings.standalone()).addTasks(tasks.all());
         for (ComponentDefinition bean : components.definitions()) {
             labels.addForMaster("Bean '" + bean.name() + "'", bean.group(), bean.requires());
         }
         Node self = labels.node().withComponents(new NodeComponents(components.groups(), Set.of()));
         cluster.identity.warnAboutDefaults(self, settings.manualElection());
-        return self.withTasks(NodeTasks.of(tasks().signatures()))
-                .withSlots(settings.executor().callSlots(tasks().all()))
-                .withLimits(tasks().limits())
+        return self.withTasks(NodeTasks.of(tasks.signatures()))
+                .withSlots(settings.executor().callSlots(tasks.all()))
+                .withLimits(tasks.limits())
                 .withSchedulingOff(!registrar.isSchedulingOn());
     }
 

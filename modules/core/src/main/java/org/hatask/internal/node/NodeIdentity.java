@@ -22,6 +22,7 @@ import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.coordination.store.RecordCodec;
+import org.hatask.internal.intercept.TaskImports;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -88,6 +89,7 @@ public final class NodeIdentity {
     private final String incarnation = HexFormat.of().formatHex(randomBytes());
     private final Instant startedAt = Instant.now();
     private final String id;
+    private final boolean isClient;
 
     public NodeIdentity(Settings properties, StoreLocation endpoint, ApplicationContext context) {
         this.properties = properties;
@@ -96,6 +98,7 @@ public final class NodeIdentity {
         this.endpoint = endpoint;
         this.host = host(properties, endpoint.isOnThisMachine(), context.getEnvironment());
         this.id = id(properties);
+        this.isClient = TaskImports.isClient(context);
     }
 
     private static byte[] randomBytes() {
@@ -259,13 +262,14 @@ public final class NodeIdentity {
                 uri,
                 NodeState.UP,
                 properties.masterEligible(),
-                properties.acceptsTasks(),
+                properties.acceptsTasks() && !isClient,
                 properties.weight(),
                 zone(),
                 startedAt,
-                /* tasks= */ null,
+                /* tasks= */ isClient ? Map.of() : null,
                 /* slots= */ Map.of(),
-                version(),
+                // The versions of two applications cannot be compared.
+                isClient ? null : version(),
                 NodeLinks.BOTH,
                 /* linkUri= */ null,
                 /* linkFingerprint= */ null,

@@ -152,21 +152,26 @@ public final class NodeLifecycle
         parts.groups().start();
         running = true;
         if (parts.settings.standalone()) {
-            log.info("ha.standalone=true (the default in a @SpringBootTest): this node is a cluster of its own. "
-                    + "It is the master and runs all schedules, regardless of other instances of the application");
-            // The application must never see a standalone node without a master.
-            CompletableFuture<Void> promoted = new CompletableFuture<>();
-            checkPromoted(promoted);
-            Timeouts.completeAfter(promoted, null, STANDALONE_PROMOTION_TIMEOUT.toNanos())
+            log.info(
+                    "ha.standalone=true (the default in a @SpringBootTest): this node is a cluster of its own. {}",
+                    node.isClient()
+                            ? "It is a client, so no node executes the imported tasks"
+                            : "It is the master and runs all schedules, regardless of other instances of the application");
+            // The application must never see a standalone node without a master, unless the node is a client.
+            CompletableFuture<Void> settled = new CompletableFuture<>();
+            checkSettled(settled);
+            Timeouts.completeAfter(settled, null, STANDALONE_PROMOTION_TIMEOUT.toNanos())
                     .join();
         }
     }
 
-    private void checkPromoted(CompletableFuture<Void> promoted) {
-        if (parts.role.isActive() && cluster.view().masterNode().isPresent()) {
-            promoted.complete(null);
-        } else if (!promoted.isDone()) {
-            parts.store().loop().schedule(Duration.ofMillis(1), () -> checkPromoted(promoted));
+    private void checkSettled(CompletableFuture<Void> settled) {
+        ClusterView view = cluster.view();
+        boolean isPromoted = parts.role.isActive() && view.masterNode().isPresent();
+        if (isPromoted || (view.self().isClient() && view.isJoined())) {
+            settled.complete(null);
+        } else if (!settled.isDone()) {
+            parts.store().loop().schedule(Duration.ofMillis(1), () -> checkSettled(settled));
         }
     }
 

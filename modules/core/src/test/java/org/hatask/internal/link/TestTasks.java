@@ -105,7 +105,8 @@ final class TestTasks {
                             List.of(String.class),
                             String.class,
                             signature,
-                            false),
+                            false,
+                            Set.of()),
                     Delivery.DIRECT,
                     new Placement(
                             Role.ANY,

@@ -96,7 +96,10 @@ class EnvironmentVariablesTest {
     @CsvSource({"HA_ENABLED=false, --other", "HA_STANDALONE=true, --ha.enabled=false", "OTHER=1, --ha.enabled=true"})
     void aSwitchNamedEnabledStopsTheStartAndExplainsStandalone(String variable, String argument) {
         assertThatThrownBy(() -> with(NoBeans.class, variable).run(argument))
-                .hasMessageContaining("ha.standalone=true: each instance is then a master");
+                .hasMessageContainingAll(
+                        "ha.standalone=true: each instance is then a master",
+                        "ha.node.accepts-tasks=false",
+                        "test kit");
     }
 
     @ParameterizedTest
