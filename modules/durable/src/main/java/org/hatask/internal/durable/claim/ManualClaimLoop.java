@@ -173,6 +173,6 @@ public final class ManualClaimLoop {
 
     /** Deserializes the arguments as an attempt would. */
     public @Nullable Object[] arguments(TaskDefinition task, TaskRecord record) {
-        return runner.inputs().arguments(task, List.of(record));
+        return runner.inputs().arguments(task, record);
     }
 }

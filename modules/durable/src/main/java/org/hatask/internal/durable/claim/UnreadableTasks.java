@@ -134,7 +134,7 @@ public final class UnreadableTasks {
     /** Reads only the arguments and the context. The method alone determines the types of a checkpoint and of the results in a batch. */
     public static Optional<String> findProblem(AttemptRunner runner, TaskDefinition task, TaskRecord record) {
         try {
-            runner.inputs().arguments(task, List.of(record));
+            runner.inputs().arguments(task, record);
             return Optional.empty();
         } catch (RuntimeException | Error e) {
             if (e.getCause() instanceof StandbyException) {

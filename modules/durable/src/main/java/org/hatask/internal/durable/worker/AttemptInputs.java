@@ -40,7 +40,7 @@ public final class AttemptInputs {
         for (TaskRecord record : claimed) {
             TaskDefinition task = registry.find(record.task()).orElseThrow();
             if (task.stored().bulk() > 1 && JoinKey.mayJoin(record)) {
-                keys.put(record.id(), new JoinKey(record, worker, context(task, record).values()));
+                keys.put(record.id(), new JoinKey(record, worker, values(task, record)));
                 if (record.attempt() > 1) {
                     retries.add(record.id());
                 }
@@ -53,23 +53,32 @@ public final class AttemptInputs {
         return keys;
     }
 
+    /** Returns the values of the context with which the attempt of this task runs. */
+    String values(ClaimedTask claimed) {
+        JoinKey key = claimed.joinKey();
+        return key != null ? key.values() : values(claimed.task(), claimed.record());
+    }
+
     /** A method with {@code bulk} gets no user and no MDC even for one task, so that it behaves the same under load. */
-    StoredContext context(TaskDefinition task, TaskRecord record) {
-        StoredContext stored = StoredContext.parse(record.context());
-        return task.stored().bulk() == 0
-                ? stored
-                : new StoredContext(executor.callerContext().registeredValues(stored.values()), stored.trace());
+    private String values(TaskDefinition task, TaskRecord record) {
+        String stored = StoredContext.parse(record.context()).values();
+        return task.stored().bulk() == 0 ? stored : executor.callerContext().registeredValues(stored);
+    }
+
+    /** Deserializes the arguments as an attempt of this task alone would. */
+    public @Nullable Object[] arguments(TaskDefinition task, TaskRecord record) {
+        return arguments(task, values(task, record), List.of(record));
     }
 
     /** Deserializes the arguments. A method with {@code bulk} gets the items of all tasks in a new list. */
-    public @Nullable Object[] arguments(TaskDefinition task, List<TaskRecord> records) {
-        executor.checkContext(task, context(task, records.getFirst()).values());
+    @Nullable Object[] arguments(TaskDefinition task, String values, List<TaskRecord> records) {
+        executor.checkContext(task, values);
         if (task.stored().bulk() == 0) {
-            return arguments(task, records.getFirst());
+            return read(task, records.getFirst());
         }
         List<@Nullable Object> items = new ArrayList<>();
         for (TaskRecord record : records) {
-            @Nullable Object[] own = arguments(task, record);
+            @Nullable Object[] own = read(task, record);
             if (own[0] instanceof List<?> list) {
                 items.addAll(list);
             } else if (records.size() == 1) {
@@ -81,7 +90,7 @@ public final class AttemptInputs {
         return new Object[] {items};
     }
 
-    private @Nullable Object[] arguments(TaskDefinition task, TaskRecord record) {
+    private @Nullable Object[] read(TaskDefinition task, TaskRecord record) {
         for (TaskFeature feature : features) {
             Optional<Object[]> arguments = feature.readArguments(task, record);
             if (arguments.isPresent()) {

@@ -212,7 +212,7 @@ public final class AttemptRunner {
         List<TaskRecord> records = first.joinedRecords();
         CompletableFuture<Outcome> outcome;
         try {
-            outcome = executor.submitStored(attempt, () -> inputs.arguments(first.task(), records), journal);
+            outcome = executor.submitStored(attempt, () -> inputs.arguments(first.task(), attempt.callerContext(), records), journal);
         } catch (RuntimeException | Error e) {
             log.error(
                     "Task {} could not be submitted to the executor. The task returns to the task store to run later",
@@ -253,7 +253,6 @@ public final class AttemptRunner {
 
     private Attempt newAttempt(ClaimedTask first, int tasks, long epoch) {
         TaskRecord record = first.record();
-        StoredContext context = inputs.context(first.task(), record);
         return Attempt.ofRun(
                 first.task(),
                 record.id(),
@@ -262,8 +261,8 @@ public final class AttemptRunner {
                 epoch,
                 nanoTime.getAsLong(),
                 record.submittedBy(),
-                context.values(),
-                tasks == 1 ? context.trace() : Trace.NONE,
+                inputs.values(first),
+                tasks == 1 ? StoredContext.parse(record.context()).trace() : Trace.NONE,
                 tasks);
     }
 
