@@ -36,6 +36,7 @@ import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.Housekeeper;
 import org.hatask.internal.durable.worker.Job;
 import org.hatask.internal.durable.worker.JobThread;
+import org.hatask.internal.durable.worker.LeftToWorkerException;
 import org.hatask.internal.durable.worker.TaskChanges;
 import org.hatask.internal.durable.worker.TaskFeature;
 import org.hatask.internal.durable.worker.TaskStoreMonitor;
@@ -51,6 +52,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The {@link ClaimLoop} executes durable tasks, and the {@link TaskSupervisor} recovers those of lost nodes. The
  * {@linkplain TaskFeature features} add schedules, batches, results and the status.
+ *
+ * <p>A {@linkplain TaskRegistry#isClient client} has the same components. It runs only some of their jobs, and
+ * {@linkplain LeftToWorkerException stores no failure}.
  */
 class DurableRuntime implements DurableMode {
 
@@ -81,7 +85,7 @@ class DurableRuntime implements DurableMode {
         DurableStore reservedStore = store.reserved();
         TaskRegistry registry = dependencies.registry().get();
         ClusterState cluster = dependencies.cluster();
-        jobs = new BackgroundJobs(settings, storeMonitor);
+        jobs = new BackgroundJobs(settings, storeMonitor, registry.isClient());
         results = new ResultPoller(store, System::nanoTime);
         limits = new ClusterLimits(store, registry, cluster::view, () -> jobs.runSoon(Job.CLAIM_DUE_TASKS));
         SchedulingNode node = new SchedulingNode(
@@ -113,8 +117,12 @@ class DurableRuntime implements DurableMode {
                 jobs);
         FailureHandlers handlers = new FailureHandlers(store, registry, cluster, access::nextId);
         activity = new ActivityRecorder(store, dependencies.directCalls(), System::nanoTime);
-        Function<TaskStore, TaskChanges> changesIn = target ->
-                new TaskChanges(target, handlers::handlerFor, this::announce, this::onStored, batches::unpark);
+        Function<TaskStore, TaskChanges> changesIn = target -> new TaskChanges(
+                target,
+                registry.isClient() ? LeftToWorkerException::refuseFailure : handlers::handlerFor,
+                this::announce,
+                this::onStored,
+                batches::unpark);
         TaskChanges reservedWriter = changesIn.apply(reservedStore);
         awaited = new AwaitedTasks(store, dependencies);
         dependencies.executor().drains().setAwaitedCheck(awaited::isNeededHere);
@@ -159,7 +167,8 @@ class DurableRuntime implements DurableMode {
                     dependencies.events().accept(event);
                 },
                 claimLoop::wake,
-                limits::countsRunningTasks);
+                // A client loses the limits with the last worker, which may only be cut off and still run the task.
+                task -> registry.isClient() || limits.countsRunningTasks(task));
         housekeeper = new Housekeeper(
                 store,
                 changesIn.apply(store),

@@ -78,8 +78,17 @@ public final class Batches implements TaskFeature {
         sweeps = new BatchSweeps(tasks, store, this::wake);
         stateMachine =
                 new BatchStateMachine(tasks, store, sweeps, thenTasks, retention, parents::mayBeRunning, announce);
-        coordinator = new BatchCoordinator(tasks, store, stateMachine::advance, jobs);
+        coordinator = new BatchCoordinator(tasks, store, this::advance, jobs);
         cancelling = new CancellingBatches(reserved, System::nanoTime);
+    }
+
+    /**
+     * Makes one advance. A client only releases the children, because staged children create no demand for a first worker. The later
+     * advances need the workers' declarations and retention.
+     */
+    private boolean advance(Batch batch) {
+        boolean awaitsRelease = batch.state == Batch.State.STAGING || batch.state == Batch.State.RELEASING;
+        return (awaitsRelease || !registry.isClient()) && stateMachine.advance(batch);
     }
 
     @Override

@@ -38,6 +38,9 @@ public final class ClusterLimits {
     private final Supplier<ClusterView> view;
     private final Runnable onChange;
 
+    /** A client declares no limit, but must record the order of its submissions also while no worker is a member. */
+    private final List<String> orderedImports;
+
     /** Guards the reads and writes of the overrides, so that an older read cannot replace a newer one. */
     private final ReentrantLock overridesLock = new ReentrantLock();
 
@@ -55,6 +58,9 @@ public final class ClusterLimits {
         this.view = view;
         this.onChange = onChange;
         this.declared = registry.limits();
+        this.orderedImports = registry.storedNames().stream()
+                .filter(registry::isOrderedByImport)
+                .toList();
     }
 
     /** Returns the declared limits, ordered by name. A node that has dropped out of the cluster keeps the last limits. */
@@ -175,10 +181,11 @@ public final class ClusterLimits {
         return applyingTo(task, effective()).stream().anyMatch(TaskLimit::countsRunningTasks);
     }
 
-    /** Returns whether any member keeps the tasks of this name in order. */
+    /** Returns whether any member, or an interface that this node imports, keeps the tasks of this name in order. */
     public boolean isOrdered(String task) {
-        return declared().stream()
-                .anyMatch(limit -> limit.ordered() && limit.tasks().contains(task));
+        return orderedImports.contains(task)
+                || declared().stream()
+                        .anyMatch(limit -> limit.ordered() && limit.tasks().contains(task));
     }
 
     /** Returns whether any member declares a limit for the tasks of this name. */
@@ -186,9 +193,12 @@ public final class ClusterLimits {
         return declared().stream().anyMatch(limit -> limit.tasks().contains(task));
     }
 
-    /** Returns the names of the tasks that any member keeps in order. */
+    /** Returns the names of the tasks that {@linkplain #isOrdered are ordered}. */
     public List<String> orderedNames() {
-        return TaskLimit.tasksOf(declared().stream().filter(TaskLimit::ordered));
+        List<String> ofMembers = TaskLimit.tasksOf(declared().stream().filter(TaskLimit::ordered));
+        return Stream.concat(ofMembers.stream(), orderedImports.stream())
+                .distinct()
+                .toList();
     }
 
     // Operators

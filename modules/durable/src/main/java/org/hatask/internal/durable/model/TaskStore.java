@@ -140,8 +140,12 @@ public interface TaskStore extends AutoCloseable {
     /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that the worker has claimed. */
     List<TaskRecord> heldBy(String worker);
 
-    /** Returns tasks claimed by a worker that is not registered. May return fewer than exist, if their payloads are large. */
-    List<TaskRecord> abandoned(int atMost);
+    /**
+     * Returns tasks claimed by a worker that is not registered. May return fewer than exist, if their payloads are large.
+     *
+     * @param skipped the ids of the tasks to leave out. Neither they nor their payloads count towards a maximum
+     */
+    List<TaskRecord> abandoned(int atMost, Set<String> skipped);
 
     /** Returns waiting tasks whose time to live has expired. May return fewer than exist, if their payloads are large. */
     List<TaskRecord> outdated(int atMost);

@@ -126,7 +126,7 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
     /** Advances the schedule soon if the task is a run that has finished. Does not block. */
     @Override
     public void onChanged(TaskRecord task) {
-        if (task.schedule() != null && !task.state().isOpen()) {
+        if (task.schedule() != null && !task.state().isOpen() && jobs.runs(Job.SUBMIT_SCHEDULED_RUNS)) {
             finished.add(new Schedule.Identity(task.task(), task.schedule().scheduleId()));
             pollSoon();
         }

@@ -24,9 +24,16 @@ public final class BackgroundJobs {
 
     private final Map<JobThread, ScheduledExecutorService> executors = new EnumMap<>(JobThread.class);
     private final Map<Job, JobRunner> runners = new EnumMap<>(Job.class);
+    private final boolean isClient;
     private volatile long wokenForTaskNanos = System.nanoTime() - MIN_WAKE_GAP_NANOS;
 
     public BackgroundJobs(WorkerSettings settings, TaskStoreMonitor storeMonitor) {
+        this(settings, storeMonitor, /* isClient= */ false);
+    }
+
+    /** @param isClient whether to start only the jobs that {@linkplain Job#runsInClient run in a client} */
+    public BackgroundJobs(WorkerSettings settings, TaskStoreMonitor storeMonitor, boolean isClient) {
+        this.isClient = isClient;
         for (JobThread thread : JobThread.values()) {
             executors.put(thread, thread.newExecutor());
         }
@@ -35,9 +42,16 @@ public final class BackgroundJobs {
         }
     }
 
-    /** Sets the action of a job, and runs it at once. A job with an interval then runs periodically. */
+    /** Sets the action of a job, and runs it at once if this node {@link #runs} the job. A job with an interval then runs periodically. */
     public void start(Job job, Runnable action) {
-        runner(job).start(action);
+        if (runs(job)) {
+            runner(job).start(action);
+        }
+    }
+
+    /** Returns whether this node runs the job. Requests for any other job have no effect. */
+    public boolean runs(Job job) {
+        return !isClient || job.runsInClient();
     }
 
     /** Requests an additional run. Requests that arrive before that run starts are merged into one. */

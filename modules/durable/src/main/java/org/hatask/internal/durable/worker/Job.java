@@ -108,6 +108,39 @@ public enum Job {
         };
     }
 
+    /** Returns whether a client runs the job. The switch has no default, so that each new job needs a decision. */
+    boolean runsInClient() {
+        return switch (this) {
+            // A client recovers lost tasks, which needs a lease. Its claims find nothing, but they confirm its
+            // registration on a new database server. No worker could claim a task without that confirmation.
+            case RENEW_THE_LEASE, RECOVER_TASKS_OF_LOST_NODES, CLAIM_DUE_TASKS, CHECK_CLAIMED_TASKS -> true;
+            // These jobs serve the client's own submissions. It advances a batch only until the release.
+            case POLL_AWAITED_RESULTS, READ_SIGNALLED_RESULTS, CHECK_BATCHES, CONTINUE_BATCHES -> true;
+            // These jobs serve the status.
+            case READ_CHANGED_LIMITS,
+                    COUNT_FAILURES,
+                    FIND_OLD_TRANSACTIONS,
+                    COUNT_BLOCKED_TASKS,
+                    FIND_STALLED_SCHEDULES,
+                    FIND_STUCK_BATCHES,
+                    FIND_WORKERS_THAT_ARE_NOT_MEMBERS,
+                    SAVE_THE_ACTIVITY,
+                    CHECK_THE_VERSION_OF_THE_TABLES -> true;
+            // These jobs would fail, end or delete the workers' data by the settings of the client.
+            case UPDATE_DECLARED_SCHEDULES, SUBMIT_SCHEDULED_RUNS, POLL_BATCHES, EXPIRE_AND_DELETE_OLD_TASKS -> false;
+            // These jobs serve only the execution of tasks.
+            case CLAIM_FURTHER_TASKS,
+                    START_WAITING_TASKS,
+                    COMPARE_CLAIMS_WITH_THE_STORE,
+                    FIND_CANCELLED_TASKS,
+                    RECORD_THE_SHUTDOWN,
+                    START_AWAITED_TASKS,
+                    REVIEW_UNREADABLE_TASKS,
+                    SAMPLE_WAITING_WORK,
+                    DETECT_LONG_RUNS -> false;
+        };
+    }
+
     /** Returns the name for the log, such as "claim due tasks". */
     @Override
     public String toString() {

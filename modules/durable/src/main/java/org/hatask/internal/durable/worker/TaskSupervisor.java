@@ -3,6 +3,7 @@ package org.hatask.internal.durable.worker;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
@@ -43,6 +45,9 @@ import org.slf4j.LoggerFactory;
  * <p>A node is lost when its lease has expired. A node that dies or leaves the cluster without draining is lost immediately. After a
  * store outage, only a death counts until every node has had time to renew its lease and to join again.
  *
+ * <p>The writer of a client {@linkplain LeftToWorkerException refuses} a recovery that fails or parks a task. Such a task stays RUNNING
+ * until the supervisor of a node that executes tasks recovers it.
+ *
  * <p>This object's lock lets one thread supervise at a time. Other threads report departed and dead nodes through concurrent
  * collections.
  */
@@ -72,6 +77,9 @@ public final class TaskSupervisor implements ClusterListener {
 
     /** The incarnations whose process has died. Unlike those in {@link #departedIncarnations}, they may still be members. */
     private final Set<String> deadIncarnations = ConcurrentHashMap.newKeySet();
+
+    /** The summaries of the tasks that the writer has refused to recover, by id. No round locks them again while they are unchanged. */
+    private final Map<String, TaskRecord> leftToWorker = new HashMap<>();
 
     /** The previous reading of the store's clock. The next field holds the {@code nanoTime} of that reading. */
     private @Nullable Instant lastStoreTime;
@@ -193,28 +201,69 @@ public final class TaskSupervisor implements ClusterListener {
     /** Recovers the tasks whose worker is no longer registered. Returns whether any task was changed. */
     private boolean recoverAbandoned() {
         boolean anyRecovered = false;
-        // A chunk may be short because of large payloads. A task that cannot be changed waits for the next round.
-        Set<String> tried = new HashSet<>();
-        long recovered;
-        do {
-            List<TaskRecord> found = store.abandoned(CHUNK_SIZE);
-            List<EndedWorker> workers =
-                    found.isEmpty() ? List.of() : store.workers().endedWorkers();
-            List<TaskRecord> abandoned = found.stream()
-                    .filter(task -> tried.add(task.id()) && !wouldOverlap(task, workers))
-                    .toList();
-            Map<String, TaskRecord> byId = abandoned.stream().collect(Collectors.toMap(TaskRecord::id, task -> task));
-            Map<String, Long> advancingClaims =
-                    byId.isEmpty() ? Map.of() : store.journal().advancingClaims(List.copyOf(byId.keySet()));
-            // Another node may have recovered a task meanwhile, and a third may have claimed it.
-            recovered = reportReassignments(writer.change(
-                    byId.keySet(),
-                    stored -> stored.hasClaimOf(Objects.requireNonNull(byId.get(stored.id())))
-                            ? recover(stored, workers, advancingClaims, store.now())
-                            : stored));
-            anyRecovered |= recovered > 0;
-        } while (recovered > 0);
+        forgetChangedTasks();
+        // A task that is not changed waits for a later round, and must not hide the tasks behind it.
+        Set<String> skipped = new HashSet<>(leftToWorker.keySet());
+        // A chunk may be short because of large payloads.
+        List<TaskRecord> found = store.abandoned(CHUNK_SIZE, skipped);
+        while (!found.isEmpty()) {
+            List<TaskChange> changes = recoverChunk(found);
+            reportReassignments(changes);
+            anyRecovered |= !changes.isEmpty();
+            found.forEach(task -> skipped.add(task.id()));
+            changes.forEach(change -> skipped.remove(change.before().id()));
+            found = store.abandoned(CHUNK_SIZE, skipped);
+        }
         return anyRecovered;
+    }
+
+    /** Keeps only the tasks whose recovery would still be refused. A task that was cancelled meanwhile does not fail. */
+    private void forgetChangedTasks() {
+        if (!leftToWorker.isEmpty()) {
+            Set<String> unchanged = store.summaries(List.copyOf(leftToWorker.keySet())).stream()
+                    .filter(task -> task.equals(leftToWorker.get(task.id())))
+                    .map(TaskRecord::id)
+                    .collect(Collectors.toSet());
+            leftToWorker.keySet().retainAll(unchanged);
+        }
+    }
+
+    private List<TaskChange> recoverChunk(List<TaskRecord> found) {
+        List<EndedWorker> workers = store.workers().endedWorkers();
+        List<TaskRecord> abandoned =
+                found.stream().filter(task -> !wouldOverlap(task, workers)).toList();
+        Map<String, TaskRecord> byId = abandoned.stream().collect(Collectors.toMap(TaskRecord::id, task -> task));
+        Map<String, Long> advancingClaims =
+                byId.isEmpty() ? Map.of() : store.journal().advancingClaims(List.copyOf(byId.keySet()));
+        // Another node may have recovered a task meanwhile, and a third may have claimed it.
+        UnaryOperator<TaskRecord> rule = stored -> stored.hasClaimOf(Objects.requireNonNull(byId.get(stored.id())))
+                ? recover(stored, workers, advancingClaims, store.now())
+                : stored;
+        try {
+            return writer.change(byId.keySet(), rule);
+        } catch (LeftToWorkerException _) {
+            return recoverOneByOne(abandoned, rule);
+        }
+    }
+
+    /** Gives each task its own transaction, because only the write shows whether a recovery fails the task. */
+    private List<TaskChange> recoverOneByOne(List<TaskRecord> tasks, UnaryOperator<TaskRecord> rule) {
+        List<TaskChange> changes = new ArrayList<>();
+        int leftBefore = leftToWorker.size();
+        for (TaskRecord task : tasks) {
+            try {
+                changes.addAll(writer.change(List.of(task.id()), rule));
+            } catch (LeftToWorkerException _) {
+                leftToWorker.put(task.id(), task.summary());
+            }
+        }
+        if (leftToWorker.size() > leftBefore) {
+            log.info(
+                    "The recovery of {} durable tasks of lost nodes would fail or park them, and this node is a client. "
+                            + "They stay RUNNING until a worker recovers them",
+                    leftToWorker.size() - leftBefore);
+        }
+        return changes;
     }
 
     /**
@@ -240,7 +289,7 @@ public final class TaskSupervisor implements ClusterListener {
                 : Transitions.markLost(running, now, reason, DEATHS_TO_PARK);
     }
 
-    private long reportReassignments(List<TaskChange> changes) {
+    private void reportReassignments(List<TaskChange> changes) {
         List<TaskReassignedEvent> events = new ArrayList<>();
         for (TaskChange change : changes) {
             TaskRecord task = change.before();
@@ -258,6 +307,5 @@ public final class TaskSupervisor implements ClusterListener {
         byNode.forEach((node, states) -> log.info(
                 "Recovered the durable tasks of lost node {}; number of tasks by new state: {}", node, states));
         events.forEach(onReassigned);
-        return events.size();
     }
 }

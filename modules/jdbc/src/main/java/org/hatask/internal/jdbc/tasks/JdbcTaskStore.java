@@ -516,10 +516,10 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     }
 
     @Override
-    public List<TaskRecord> abandoned(int atMost) {
+    public List<TaskRecord> abandoned(int atMost, Set<String> skipped) {
         if (!cleanup.isBlocked()) {
             workersAtEmptyScan = null;
-            return findAbandoned(atMost);
+            return findAbandoned(atMost, skipped);
         }
         // The scan passes the dead entries of all claims. So it runs at once only if the workers have changed.
         Set<String> registered = workers.ids();
@@ -528,8 +528,8 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
             return List.of();
         }
         workersAtEmptyScan = null;
-        List<TaskRecord> tasks = abandonedScans.spend(() -> findAbandoned(atMost));
-        workersAtEmptyScan = tasks.isEmpty() ? registered : null;
+        List<TaskRecord> tasks = abandonedScans.spend(() -> findAbandoned(atMost, skipped));
+        workersAtEmptyScan = tasks.isEmpty() && skipped.isEmpty() ? registered : null;
         if (!isSettled) {
             // A worker that has ended has returned its tasks, or any node may have recovered them since the last scan.
             claims.onTasksReturned();
@@ -537,9 +537,9 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
         return tasks;
     }
 
-    private List<TaskRecord> findAbandoned(int atMost) {
+    private List<TaskRecord> findAbandoned(int atMost, Set<String> skipped) {
         // A task may have been claimed by another worker between the statements, so the workers are read last.
-        List<TaskRecord> tasks = loadBatch(SELECT_ABANDONED, atMost);
+        List<TaskRecord> tasks = loadBatch(SELECT_ABANDONED, atMost, skipped);
         Set<String> registered = tasks.isEmpty() ? Set.of() : workers.ids();
         return tasks.stream()
                 .filter(task -> task.lease() != null
@@ -551,7 +551,7 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     public List<TaskRecord> outdated(int atMost) {
         // A task may have finished or been retried between the statements. Nothing else changes its time to live.
         // The query has already compared the time, so Instant.MAX only checks that the task can still expire.
-        return loadBatch(SELECT_EXPIRED, atMost).stream()
+        return loadBatch(SELECT_EXPIRED, atMost, Set.of()).stream()
                 .filter(task -> task.isOutdated(Instant.MAX))
                 .toList();
     }
@@ -609,13 +609,15 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     }
 
     /** Loads the tasks whose ids and payload sizes the statement selects, up to {@link #BATCH_BYTES}. */
-    private List<TaskRecord> loadBatch(Sql sql, int atMost) {
+    private List<TaskRecord> loadBatch(Sql sql, int atMost, Set<String> skipped) {
         record Sized(String id, long bytes) {}
         List<String> ids = new ArrayList<>();
         long bytes = 0;
         for (Sized task : connections.query(
-                sql.in(connections), Map.of("atMost", atMost), row -> new Sized(row.getString(1), row.getLong(2)))) {
-            if (bytes < BATCH_BYTES) {
+                sql.in(connections),
+                Map.of("atMost", atMost + skipped.size()),
+                row -> new Sized(row.getString(1), row.getLong(2)))) {
+            if (bytes < BATCH_BYTES && ids.size() < atMost && !skipped.contains(task.id())) {
                 ids.add(task.id());
                 bytes += task.bytes();
             }

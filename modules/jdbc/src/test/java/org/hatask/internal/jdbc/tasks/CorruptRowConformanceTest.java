@@ -83,7 +83,7 @@ abstract class CorruptRowConformanceTest extends TaskConnectionConformanceTest {
                 tasks.get(4));
         corrupt("ha_task_history", "attempts = ''", ended);
 
-        assertThat(newest.abandoned(10)).isEmpty();
+        assertThat(newest.abandoned(10, Set.of())).isEmpty();
         assertThat(newest.heldBy("w.1")).isEmpty();
         assertThat(pending(newest)).extracting(TaskRecord::id).containsExactlyInAnyOrder(id(tasks, 5), id(tasks, 6));
         assertThat(newest.claim(request("w.1", ALL, 10)))
@@ -211,7 +211,7 @@ abstract class CorruptRowConformanceTest extends TaskConnectionConformanceTest {
         Instant now = newest.now();
         assertThat(TestWrites.writeAll(
                         newest,
-                        newest.abandoned(200).stream()
+                        newest.abandoned(200, Set.of()).stream()
                                 .map(task -> Transitions.markLost(task, now, "lost", 3))
                                 .toList()))
                 .containsOnly(true);

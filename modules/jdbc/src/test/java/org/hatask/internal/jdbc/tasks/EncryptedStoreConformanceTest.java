@@ -349,7 +349,7 @@ class EncryptedStoreConformanceTest extends TaskStoreConformanceTest {
         for (JdbcTaskStore stranger : List.of(open(Mode.OFF), open(Mode.ON, OLD), open(Mode.ACCEPT_UNENCRYPTED, OLD))) {
             assertThat(claim(stranger)).isEmpty();
             assertThat(stranger.list(EVERYTHING)).isEmpty();
-            assertThat(stranger.abandoned(10)).isEmpty();
+            assertThat(stranger.abandoned(10, Set.of())).isEmpty();
             assertThat(stranger.outdated(10)).isEmpty();
             scan(stranger);
             assertThat(stranger.withoutEncryptionKey()).isEqualTo(7);

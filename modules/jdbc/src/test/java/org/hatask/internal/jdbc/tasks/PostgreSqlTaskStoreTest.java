@@ -566,11 +566,11 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
                 // Another node recovers a task whose due time is far before the position of this node.
                 register("w.2");
-                assertThat(store.abandoned(10)).isEmpty();
+                assertThat(store.abandoned(10, Set.of())).isEmpty();
                 store.claim(request("w.1", ALL, 5));
                 newest.workers().release("w.2");
                 newest.change(late.id(), task -> Transitions.markLost(task, newest.now(), "Died.", 3));
-                assertThat(store.abandoned(10)).isEmpty();
+                assertThat(store.abandoned(10, Set.of())).isEmpty();
                 assertThat(store.claim(request("w.1", ALL, 5)))
                         .extracting(TaskRecord::id)
                         .containsExactly(late.id());

@@ -152,17 +152,20 @@ abstract class TaskClaimConformanceTest extends TaskWriteConformanceTest {
         assertThat(store.heldBy("w.1"))
                 .as("heldBy returns summaries")
                 .containsExactlyInAnyOrder(leased.summary(), running.summary());
-        assertThat(store.abandoned(10)).isEmpty();
+        assertThat(store.abandoned(10, Set.of())).isEmpty();
         store.workers().release("w.1");
-        eventually(() -> assertThat(store.abandoned(10))
+        eventually(() -> assertThat(store.abandoned(10, Set.of()))
                 .as("abandoned returns complete records")
                 .containsExactlyInAnyOrder(leased, running));
-        assertThat(store.abandoned(1)).hasSize(1);
+        assertThat(store.abandoned(1, Set.of())).hasSize(1);
+        assertThat(store.abandoned(1, Set.of("unknown"))).hasSize(1);
+        assertThat(store.abandoned(1, Set.of(leased.id()))).containsExactly(running);
+        assertThat(store.abandoned(1, Set.of(running.id()))).containsExactly(leased);
         assertThat(store.heldBy("w.2")).containsExactly(others.summary());
         change(released(leased, store.now()));
-        assertThat(store.abandoned(10)).containsExactly(running);
+        assertThat(store.abandoned(10, Set.of())).containsExactly(running);
         change(lost(running, store.now(), "gone"));
-        assertThat(store.abandoned(10)).isEmpty();
+        assertThat(store.abandoned(10, Set.of())).isEmpty();
     }
 
     @Test

@@ -74,7 +74,7 @@ abstract class TaskConnectionConformanceTest extends TaskRunConformanceTest {
         assertThat(store.list(new TaskQuery(null, Set.of(), null, size))).hasSize(size);
         List<TaskRecord> claimed = store.claim(request("w.1", ALL, size));
         assertThat(store.find(claimed.stream().map(TaskRecord::id).toList())).hasSize(size);
-        store.abandoned(size);
+        store.abandoned(size, Set.of());
         store.outdated(size);
         store.failedRuns("mail", size);
         TestWrites.writeAll(
@@ -286,7 +286,7 @@ abstract class TaskConnectionConformanceTest extends TaskRunConformanceTest {
                 return 0;
             });
         }
-        assertThat(newest.abandoned(tasks)).hasSize(claimed.get());
+        assertThat(newest.abandoned(tasks, Set.of())).hasSize(claimed.get());
         assertThat(pending(newest)).hasSize(tasks - claimed.get());
     }
 

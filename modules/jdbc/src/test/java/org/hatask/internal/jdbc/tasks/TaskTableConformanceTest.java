@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.hatask.NodeLoss;
@@ -144,7 +145,7 @@ abstract class TaskTableConformanceTest extends JdbcTaskStoreFixture {
         assertThat(other.paused()).isEmpty();
         assertThat(other.workers().ids()).containsExactly("w.2");
         assertThat(other.heldBy("gone.1")).isEmpty();
-        assertThat(other.abandoned(10)).isEmpty();
+        assertThat(other.abandoned(10, Set.of())).isEmpty();
         assertThat(other.outdated(10)).isEmpty();
         assertThat(other.claim(request("w.2", ALL, 10))).isEmpty();
 
@@ -375,7 +376,13 @@ abstract class TaskTableConformanceTest extends JdbcTaskStoreFixture {
 
         jdbc.update(
                 "UPDATE ha_task SET state = 'RUNNING', worker_id = 'gone.1', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]'");
-        assertThat(newest.abandoned(200)).hasSizeBetween(1, 5);
+        Set<String> first =
+                newest.abandoned(200, Set.of()).stream().map(TaskRecord::id).collect(Collectors.toSet());
+        assertThat(first).hasSizeBetween(1, 5);
+        assertThat(newest.abandoned(200, first))
+                .as("the payloads of skipped tasks do not count")
+                .isNotEmpty()
+                .noneMatch(task -> first.contains(task.id()));
     }
 
     @Test

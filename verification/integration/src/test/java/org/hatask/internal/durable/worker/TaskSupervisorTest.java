@@ -2,6 +2,8 @@ package org.hatask.internal.durable.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.clearInvocations;
 import static org.mockito.Mockito.never;
 import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
@@ -264,6 +266,54 @@ class TaskSupervisorTest {
         die(OTHER);
 
         assertThat(task("t").state()).isEqualTo(TaskState.PARKED);
+    }
+
+    private TaskSupervisor supervisorOfClient() {
+        TaskChanges writer =
+                new TaskChanges(store, LeftToWorkerException::refuseFailure, _ -> {}, _ -> {}, store::change);
+        return new TaskSupervisor(store, writer, lease, nanos::get, events::add, () -> {}, _ -> true);
+    }
+
+    @Test
+    void aClientLeavesTheTasksThatWouldFailOrBeParkedAndLocksThemOnlyInOneRound() {
+        running("again", 1);
+        TaskRecord once = running("once", 1, NodeLoss.FAIL);
+        TaskRecord crashing = change(running("crashing", 1).edit(draft -> draft.nodeDeaths = 2));
+        store.workers().release(workerOf(OTHER));
+        TaskSupervisor client = supervisorOfClient();
+
+        client.supervise();
+        assertThat(events).containsExactly(TaskReassignedEvent.of("task", "again", "b", TaskState.PENDING));
+        assertThat(store.find(List.of("once", "crashing"))).containsExactlyInAnyOrder(once, crashing);
+
+        clearInvocations(store);
+        client.supervise();
+        verify(store, never()).change(any(), any(), any());
+
+        supervisor.supervise();
+        assertThat(task("once").state()).isEqualTo(TaskState.FAILED);
+        assertThat(task("crashing").state()).isEqualTo(TaskState.PARKED);
+    }
+
+    @Test
+    void theTasksThatAClientLeavesHideNoOtherTask() {
+        Lease lost = new Lease(workerOf(OTHER), "b");
+        // The store returns the tasks in the order of their names, 200 at a time.
+        List<TaskRecord> tasks = IntStream.rangeClosed(0, 200)
+                .mapToObj(i -> TaskRecord.draft(
+                                "t" + i, i < 200 ? "a" : "b", "[]", store.now(), "a", null, Duration.ZERO, null, 1)
+                        .toRecord())
+                .toList();
+        TestWrites.writeAll(
+                store,
+                store.submit(tasks).stream()
+                        .map(task -> task.claimedBy(
+                                lost, store.now(), 0, task.task().equals("a") ? NodeLoss.FAIL : NodeLoss.RERUN))
+                        .toList());
+
+        supervisorOfClient().supervise();
+
+        assertThat(events).containsExactly(TaskReassignedEvent.of("b", "t200", "b", TaskState.PENDING));
     }
 
     @Test

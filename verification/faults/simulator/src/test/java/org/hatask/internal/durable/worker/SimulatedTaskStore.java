@@ -136,8 +136,9 @@ final class SimulatedTaskStore {
         return find(ids);
     }
 
-    public List<TaskRecord> abandoned(int atMost) {
+    public List<TaskRecord> abandoned(int atMost, Set<String> skipped) {
         return tasks.values().stream()
+                .filter(task -> !skipped.contains(task.id()))
                 .filter(task -> task.lease() != null
                         && !leaseEnds.containsKey(task.lease().worker()))
                 .toList();
