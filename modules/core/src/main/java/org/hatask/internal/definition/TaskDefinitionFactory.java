@@ -392,9 +392,11 @@ public final class TaskDefinitionFactory {
                         .noneMatch(type -> ClassUtils.hasMethod(type, method));
     }
 
+    /** The class of a mock has the annotation of the mocked interface, and methods of Mockito. */
     private static boolean isFrameworkType(Class<?> type) {
         return type == Object.class
                 || type == AutoCloseable.class
-                || type.getName().startsWith("org.springframework.");
+                || type.getName().startsWith("org.springframework.")
+                || type.getName().startsWith("org.mockito.");
     }
 }
