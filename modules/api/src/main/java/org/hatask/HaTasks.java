@@ -2,13 +2,14 @@ package org.hatask;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Submits, finds, awaits, cancels and deletes durable tasks. An instance is available as a bean. Calling the method of a durable task also submits the task;
+ * Submits, finds, counts, awaits, cancels and deletes durable tasks. An instance is available as a bean. Calling the method of a durable task also submits the task;
  * use this interface when you need the task's id or further options.
  *
  * <pre>
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * {@link TaskStoreException} if the store does not respond. With {@code ha.task-store.type=none}, they throw {@link HaException}.
  */
 public interface HaTasks {
+
+    /** The number at which {@link #count} stops counting the tasks in one state. As a result, it means "at least this many". */
+    int COUNT_CAP = 10_000;
 
     /** Calls one durable task on an injected bean, for {@link #prepare(Call)}. */
     @FunctionalInterface
@@ -165,6 +169,21 @@ public interface HaTasks {
      */
     List<DurableTask> listByKey(
             String task, Object key, Set<TaskState> states, @Nullable DurableTask after, int atMost);
+
+    /**
+     * Counts the stored tasks of one name by state, for example to refuse further work while too much is waiting. Each count stops at
+     * {@link #COUNT_CAP}. One query reads at most that many entries of an index for each state, however large the tables are. So name
+     * only the states that you need.
+     *
+     * <p>{@link TaskState#PENDING} includes delayed and paused tasks. Uncommitted submissions are not counted, not even those of the
+     * caller. The count reserves nothing, so concurrent callers can together exceed a bound that each of them has checked.
+     *
+     * @param task the name of a durable or scheduled task
+     * @param states the states to count, or an empty set for all states
+     * @return an unmodifiable map with a count for each of these states, including zeros
+     * @throws IllegalArgumentException if this node has no such task
+     */
+    Map<TaskState, Long> count(String task, Set<TaskState> states);
 
     /**
      * Returns a future for the result of a task. Cancelling the future does not cancel the task; use {@link #cancel} for that. An id

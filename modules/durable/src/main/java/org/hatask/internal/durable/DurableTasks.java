@@ -4,6 +4,7 @@ import static org.hatask.internal.durable.submit.CallChecker.requireArgument;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -199,6 +200,13 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         return reads.journal().withProgress(reads.list(query)).stream()
                 .map(TaskRecord::view)
                 .toList();
+    }
+
+    @Override
+    public Map<TaskState, Long> count(String task, Set<TaskState> states) {
+        requireArgument(task, "name of the task");
+        requireArgument(states, "set of states");
+        return reads.count(task, states);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package org.hatask.internal.durable;
 
 import java.time.Instant;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -170,6 +171,15 @@ public final class TaskReads {
 
     public TaskCounts counts() {
         return access.store().counts();
+    }
+
+    /** Counts the tasks of one name. Refuses a wrong name, because the result would otherwise say that no task waits. */
+    Map<TaskState, Long> count(String task, Set<TaskState> states) {
+        if (registry().find(task).filter(TaskDefinition::isStored).isEmpty()) {
+            throw new IllegalArgumentException(
+                    "There is no durable or scheduled task '" + task + "' on this node. Use one of " + ownNames() + ".");
+        }
+        return access.store().count(task, states.isEmpty() ? EnumSet.allOf(TaskState.class) : states);
     }
 
     /** Counts the waiting tasks that have reached their due time, by name and without zeros. */

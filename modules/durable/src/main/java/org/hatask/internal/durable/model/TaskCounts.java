@@ -6,6 +6,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.hatask.HaTasks;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,7 @@ public record TaskCounts(
         Map<String, Map<TaskState, Long>> byTask, Map<String, Duration> oldestDueByTask, long unreadable) {
 
     /** The count at which the store stops counting the tasks of one name and state. This value means "at least this many". */
-    public static final int CAP = 10_000;
+    public static final int CAP = HaTasks.COUNT_CAP;
 
     /** Formats a count for a message, with a plus sign if it may have stopped at the cap. */
     public static String format(long count) {

@@ -12,6 +12,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.hatask.StoreUnavailableException;
+import org.hatask.TaskState;
 import org.hatask.internal.cluster.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
@@ -238,6 +239,13 @@ public interface TaskStore extends AutoCloseable {
 
     /** Counts the stored tasks by name and state. Each count stops at {@link TaskCounts#CAP}. */
     TaskCounts counts();
+
+    /**
+     * Counts the tasks of one name in each of the states, including zeros. Each count stops at {@link TaskCounts#CAP}.
+     *
+     * @param states not empty
+     */
+    Map<TaskState, Long> count(String taskName, Set<TaskState> states);
 
     /**
      * Counts the tasks that are PENDING or in RETRY_WAIT, due or not, by name and in any order. The engine calls this every

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.SchemaException;
 import org.hatask.StoreUnavailableException;
+import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.DurableStore;
 import org.hatask.internal.durable.batch.BatchStore;
@@ -663,6 +664,11 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     @Override
     public TaskCounts counts() {
         return counts.counts(withoutEncryptionKey() + batches.countUnreadable(now()) + schedules.countQuarantined());
+    }
+
+    @Override
+    public Map<TaskState, Long> count(String task, Set<TaskState> states) {
+        return counts.count(task, states);
     }
 
     @Override

@@ -588,8 +588,26 @@ abstract class BoundedWorkConformanceTest {
                     .toList();
             assertThat(store.schedules().updatePage(changes)).hasSize(50);
         });
-        // At most seven large ranges. MySQL counts a row again when it reads it from a derived table.
-        int capped = 7 * (TaskCounts.CAP + 1000) * (database == Database.MYSQL ? 3 : 1);
+        // MySQL counts a row again when it reads it from a derived table.
+        int oneRange = (TaskCounts.CAP + 1000) * (database == Database.MYSQL ? 3 : 1);
+        for (TaskState state : List.of(TaskState.PENDING, TaskState.SUCCEEDED)) {
+            measure(
+                    "count of " + state,
+                    oneRange,
+                    store -> assertThat(store.count("mail", Set.of(state)))
+                            .isEqualTo(Map.of(state, (long) TaskCounts.CAP)));
+        }
+        measure(
+                "count of few tasks",
+                200,
+                store -> assertThat(store.count("mail", Set.of(TaskState.RUNNING)))
+                        .isEqualTo(Map.of(TaskState.RUNNING, 30L)));
+        measure(
+                "count of a name without tasks",
+                100,
+                store -> assertThat(store.count("unused", Set.of(TaskState.values())))
+                        .containsEntry(TaskState.PENDING, 0L));
+        int capped = 7 * oneRange;
         measure(
                 "counts",
                 capped,

@@ -10,12 +10,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
@@ -87,6 +89,29 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
                 .satisfies(sql -> assertThat(jdbc.queryForObject("EXPLAIN ANALYZE " + sql, String.class))
                         .contains("scanCount")
                         .doesNotContainPattern("scanCount: \\d\\d"));
+    }
+
+    /** H2 has no counter of the rows that it reads, so {@link BoundedWorkConformanceTest} cannot check this. */
+    @Test
+    void aCountStopsReadingAtItsCap() {
+        jdbc.update("""
+                INSERT INTO ha_task (id, cluster, task, state, submitted_at, submitted_by, due_at, cancel_requested,
+                    arguments, attempts, max_attempts, attempts_before, node_deaths)
+                SELECT CONCAT('t', x), 'shop', 'mail', 'PENDING', NOW(), 'n1', NOW(), FALSE, '[]', '[]', 1, 0, 0
+                FROM SYSTEM_RANGE(1, 12000)
+                """);
+        RecordingDataSource recording = new RecordingDataSource(dataSource());
+
+        assertThat(open(recording, settings()).count("mail", Set.of(TaskState.PENDING)))
+                .isEqualTo(Map.of(TaskState.PENDING, (long) TaskCounts.CAP));
+
+        String sql = recording.statements.stream()
+                .filter(each -> each.contains("AS tasks"))
+                .findFirst()
+                .orElseThrow();
+        String ids = sql.substring(sql.indexOf("SELECT id"), sql.indexOf(") c HAVING"));
+        String plan = jdbc.queryForObject("EXPLAIN ANALYZE " + ids, String.class, "mail", TaskCounts.CAP);
+        assertThat(plan).contains("index sorted").containsPattern("scanCount: 1000\\d\\b");
     }
 
     @Test

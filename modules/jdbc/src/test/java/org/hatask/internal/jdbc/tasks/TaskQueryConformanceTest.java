@@ -224,6 +224,21 @@ abstract class TaskQueryConformanceTest extends TaskClaimConformanceTest {
     }
 
     @Test
+    void theTasksOfOneNameAreCountedInTheGivenStates() {
+        submit(task("mail").build(store));
+        submit(task("mail").at(store.now().plusSeconds(3600)).build(store));
+        submit(task("bill").build(store));
+        change(cancel(submit(task("mail").build(store)), store.now()));
+
+        assertThat(store.count("mail", Set.of(TaskState.PENDING))).isEqualTo(Map.of(TaskState.PENDING, 2L));
+        assertThat(store.count("mail", Set.of(TaskState.RUNNING, TaskState.CANCELLED)))
+                .isEqualTo(Map.of(TaskState.RUNNING, 0L, TaskState.CANCELLED, 1L));
+        assertThat(store.count("Mail", Set.of(TaskState.values())))
+                .containsOnlyKeys(TaskState.values())
+                .allSatisfy((_, count) -> assertThat(count).isZero());
+    }
+
+    @Test
     void waitingTasksAreCountedByName() {
         assertThat(store.waiting()).isEmpty();
         register("w.1");
