@@ -53,6 +53,21 @@ public @interface HaClusterTest {
     String[] properties() default {};
 
     /**
+     * Lists applications that {@linkplain org.hatask.ImportHaTasks import} the tasks, each by its configuration class. Each gets one
+     * further node, named {@code c1}, {@code c2} and so on, which starts after the workers. {@link #classes} then names the workers.
+     *
+     * <p>All applications share the class path and the database. So the component scan of a client must not find the implementations of
+     * its imports. Only the first node runs Spring Boot's SQL scripts; Hibernate then adds the tables of the other applications.
+     */
+    Class<?>[] clients() default {};
+
+    /**
+     * Lists properties for the {@link #clients}, each in the form {@code name=value}. They override {@link #properties}. Use
+     * {@code spring.config.name}, for example, if a client must not read the {@code application.properties} of the workers.
+     */
+    String[] clientProperties() default {};
+
+    /**
      * Lists the labels ({@code ha.node.labels}) of single nodes, each in the form {@code n1=gpu,eu}. A node keeps its labels when it is
      * restarted. The id may also belong to a node that the test {@linkplain HaTestCluster#add adds}.
      */

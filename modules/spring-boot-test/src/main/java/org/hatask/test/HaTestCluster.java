@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +21,7 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -60,8 +61,11 @@ public final class HaTestCluster {
     /** Copied on write, because other threads of the test may be reading the map. */
     private volatile Map<String, HaTestNode> nodes = new LinkedHashMap<>();
 
-    /** Whether an earlier node has already initialized the shared database. */
-    private boolean hasDatabase;
+    /** The configuration class of each client, by node id. */
+    private final Map<String, Class<?>> clients = new LinkedHashMap<>();
+
+    /** The configuration classes of each application that has initialized the shared database. */
+    private final Set<List<Class<?>>> startedApplications = new HashSet<>();
 
     HaTestCluster(Class<?> test) {
         this.test = test;
@@ -72,6 +76,11 @@ public final class HaTestCluster {
         this.settings = found;
         for (int i = 1; i <= found.nodes(); i++) {
             nodes.put("n" + i, new HaTestNode("n" + i, this));
+        }
+        for (Class<?> client : found.clients()) {
+            String id = "c" + (clients.size() + 1);
+            clients.put(id, client);
+            nodes.put(id, new HaTestNode(id, this));
         }
     }
 
@@ -94,14 +103,29 @@ public final class HaTestCluster {
     record RunValue(String task, String node, String taskId, int attempt) implements Run {}
 
     void start() {
-        List<HaTestNode> lastFirst = new ArrayList<>(nodes.values());
-        Collections.reverse(lastFirst);
-        for (HaTestNode node : lastFirst) {
+        for (int i = settings.nodes(); i >= 1; i--) {
+            HaTestNode node = node("n" + i);
             node.start(List.of());
+            if (node.isClient()) {
+                throw new IllegalStateException("Node " + node + " is a client, so it cannot become master. Name the"
+                        + " workers' application in @HaClusterTest(classes), and this one in @HaClusterTest(clients).");
+            }
             awaitUntil("a master is elected", () -> findMaster() != null);
         }
+        clients.forEach(this::startClient);
         awaitAgreementOnMembers();
-        awaitAgreementOnMaster();
+        if (settings.nodes() > 0) {
+            awaitAgreementOnMaster();
+        }
+    }
+
+    private void startClient(String id, Class<?> application) {
+        node(id).start(List.of());
+        if (!node(id).isClient()) {
+            throw new IllegalStateException("Node " + id + " is no client, because " + application.getName()
+                    + " has no @ImportHaTasks, or implements its imports. Keep the implementations out of its"
+                    + " component scan, and out of the @Import of the test.");
+        }
     }
 
     private void awaitAgreementOnMaster() {
@@ -127,9 +151,12 @@ public final class HaTestCluster {
         return name.equals(node.clusterName());
     }
 
-    /** Starts a node. All nodes share Spring Boot's embedded test database, so only the first node initializes the schema. */
+    /** Starts a node. All nodes share Spring Boot's embedded test database. */
     NodeProcess startProcess(HaTestNode node, List<String> additional) {
-        List<String> properties = new ArrayList<>(List.of(
+        Class<?> client = clients.get(node.id());
+        List<Class<?>> classes = client == null ? List.of(settings.classes()) : List.of(client);
+        List<String> properties = new ArrayList<>(List.of(settings.properties()));
+        properties.addAll(List.of(
                 "ha.standalone=false",
                 "ha.coordination.single-machine=true", // The build may run on a cloud platform.
                 "ha.task-store.encrypt=false", // Encryption would need the key of production.
@@ -137,10 +164,15 @@ public final class HaTestCluster {
                 "ha.node.id=" + node.id(),
                 "spring.datasource.generate-unique-name=false",
                 "spring.datasource.name=" + name));
-        if (hasDatabase) {
-            properties.addAll(List.of("spring.sql.init.mode=never", "spring.jpa.hibernate.ddl-auto=none"));
+        if (!startedApplications.isEmpty()) {
+            // Another application may have further entities, and must not drop the tables that are in use.
+            String ddl = startedApplications.contains(classes) ? "none" : "update";
+            properties.addAll(List.of("spring.sql.init.mode=never", "spring.jpa.hibernate.ddl-auto=" + ddl));
         }
-        hasDatabase = true;
+        startedApplications.add(classes);
+        if (client != null) {
+            properties.addAll(List.of(settings.clientProperties()));
+        }
         for (String labels : settings.labels()) {
             String[] parts = labels.split("=", 2);
             if (parts.length < 2) {
@@ -156,9 +188,8 @@ public final class HaTestCluster {
         CompletableFuture<NodeProcess> process = new CompletableFuture<>();
         TaskObserver observer = runRecorder.observer(node.id(), process);
         ConfigurableApplicationContext started = NodeBootstrapper.start(
-                test, settings, properties, (context, configuration) -> share(context, taskStoreConnection, observer));
-        runRecorder.registerTaskNames(
-                started.getBean(ClusterParts.class).state().view().self());
+                test, classes, properties, (context, configuration) -> share(context, taskStoreConnection, observer));
+        runRecorder.registerTaskNames(started.getBean(Engine.class).tasks());
         process.complete(new NodeProcess(node.id(), started, taskStoreConnection));
         return process.join();
     }
@@ -201,16 +232,18 @@ public final class HaTestCluster {
     }
 
     /**
-     * Returns the running nodes that are neither the {@link #master()}, nor paused, nor cut off. The list starts with {@code n1} and
-     * ends with the nodes that the test has added.
+     * Returns the running nodes that are neither the {@link #master()}, nor clients, nor paused, nor cut off. The list starts with
+     * {@code n1} and ends with the nodes that the test has added.
      */
     public List<HaTestNode> workers() {
         HaTestNode master = master();
-        return activeNodes().stream().filter(node -> node != master).toList();
+        return activeNodes().stream()
+                .filter(node -> node != master && !node.isClient())
+                .toList();
     }
 
     /**
-     * Starts an additional node. Returns when the node is a member and has learned the current master, if there is one.
+     * Starts an additional node with the {@link HaClusterTest#classes}. Returns when the node is a member and has learned the current master, if there is one.
      *
      * <p>A node with its own {@code ha.cluster} is another application on the same database. {@link #master()} and {@link #workers()}
      * ignore such a node.

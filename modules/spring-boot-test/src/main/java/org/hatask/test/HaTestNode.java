@@ -5,6 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.hatask.HaCluster;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
@@ -115,6 +116,11 @@ public final class HaTestNode {
                 && !current.isDead()
                 && !current.isIsolated()
                 && !current.context().getBean(ClusterParts.class).state().isRejected();
+    }
+
+    /** Returns whether the application of this running node imports its tasks. */
+    boolean isClient() {
+        return bean(Engine.class).tasks().isClient();
     }
 
     /** Returns the name of the cluster that the node joined at its last start; empty before the first start. */

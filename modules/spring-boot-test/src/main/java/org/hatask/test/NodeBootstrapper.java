@@ -15,12 +15,12 @@ import org.springframework.test.context.support.DefaultBootstrapContext;
 /** Creates the application context of a node in the same way as {@code @SpringBootTest}. */
 final class NodeBootstrapper extends SpringBootTestContextBootstrapper {
 
-    private final HaClusterTest settings;
+    private final List<Class<?>> classes;
     private final List<String> properties;
     private final ContextCustomizer customizer;
 
-    private NodeBootstrapper(HaClusterTest settings, List<String> properties, ContextCustomizer customizer) {
-        this.settings = settings;
+    private NodeBootstrapper(List<Class<?>> classes, List<String> properties, ContextCustomizer customizer) {
+        this.classes = classes;
         this.properties = properties;
         this.customizer = customizer;
     }
@@ -28,12 +28,13 @@ final class NodeBootstrapper extends SpringBootTestContextBootstrapper {
     /**
      * Starts the context of one node.
      *
-     * @param properties the properties of this node, which override those of the annotation
+     * @param classes the configuration classes, or an empty list to detect them
+     * @param properties the properties of this node; a later one overrides an earlier one
      * @param customizer called before the context is refreshed
      */
     static ConfigurableApplicationContext start(
-            Class<?> test, HaClusterTest settings, List<String> properties, ContextCustomizer customizer) {
-        NodeBootstrapper bootstrapper = new NodeBootstrapper(settings, properties, customizer);
+            Class<?> test, List<Class<?>> classes, List<String> properties, ContextCustomizer customizer) {
+        NodeBootstrapper bootstrapper = new NodeBootstrapper(classes, properties, customizer);
         bootstrapper.setBootstrapContext(
                 new DefaultBootstrapContext(test, new DefaultCacheAwareContextLoaderDelegate()));
         MergedContextConfiguration configuration = bootstrapper.buildMergedContextConfiguration();
@@ -54,14 +55,13 @@ final class NodeBootstrapper extends SpringBootTestContextBootstrapper {
 
     @Override
     protected Class<?>[] getClasses(Class<?> test) {
-        return settings.classes();
+        return classes.toArray(Class<?>[]::new);
     }
 
     @Override
     protected String[] getProperties(Class<?> test) {
         List<String> all = new ArrayList<>();
         all.add("ha.alerts.webhook-url="); // The faults of a test must not reach the application's chat.
-        all.addAll(List.of(settings.properties()));
         all.addAll(properties);
         return all.toArray(String[]::new);
     }

@@ -12,6 +12,7 @@ import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.supervision.Timeouts;
 
 /**
@@ -36,23 +37,15 @@ final class RunRecorder {
     /** The task names of all nodes that were ever started. */
     private final Set<String> taskNames = new ConcurrentSkipListSet<>();
 
-    /** False if a node has so many tasks that its entry in the coordination store omits their names. */
-    private volatile boolean hasAllNames = true;
-
-    void registerTaskNames(Node started) {
-        Map<String, Integer> tasks = started.tasks();
-        if (tasks == null) {
-            hasAllNames = false;
-        } else {
-            taskNames.addAll(tasks.keySet());
-        }
+    void registerTaskNames(TaskRegistry started) {
+        started.all().forEach(task -> taskNames.add(task.name()));
     }
 
     /**
      * Rejects an unknown name. Otherwise a misspelled name would kill no node and match no run, and the test could pass by mistake.
      */
     private void requireKnown(String task) {
-        if (hasAllNames && !taskNames.contains(task)) {
+        if (!taskNames.contains(task)) {
             throw new IllegalArgumentException("There is no task " + task + ". The tasks are " + taskNames);
         }
     }

@@ -26,6 +26,8 @@ import org.springframework.core.env.Environment;
  *
  * <p>In a {@code @Transactional} test, a task is stored without a commit, and runs in the transaction of the test.
  *
+ * <p>In a {@linkplain org.hatask.ImportHaTasks client}, {@link #submitted} lists the submissions, and no task runs or expires.
+ *
  * <p>A {@code @BeforeEach} method may truncate the tables of HA Task, outside a test transaction. Without {@link AutoConfigureTestTasks},
  * a running node treats that as a loss of data: it logs warnings, and needs a few seconds before it runs tasks again.
  */

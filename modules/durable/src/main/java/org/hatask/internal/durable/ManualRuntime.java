@@ -180,9 +180,12 @@ public final class ManualRuntime {
 
     private void advance(Runnable readResults) {
         DurableRuntime runtime = started().runtime();
-        do {
-            runtime.batches.advanceAll();
-        } while (runtime.housekeeper.failExpired());
+        // A client leaves batches and expired tasks to the workers.
+        if (!dependencies.registry().get().isClient()) {
+            do {
+                runtime.batches.advanceAll();
+            } while (runtime.housekeeper.failExpired());
+        }
         readResults.run();
     }
 
