@@ -24,6 +24,7 @@ import org.hatask.internal.actuator.report.NodeStatistics;
 import org.hatask.internal.actuator.report.StatisticsPoller;
 import org.hatask.internal.actuator.status.BlockingMasterTask;
 import org.hatask.internal.actuator.status.ComponentReporter;
+import org.hatask.internal.actuator.status.MissingImports;
 import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.actuator.status.StatusEvaluator;
 import org.hatask.internal.actuator.status.StatusInput;
@@ -245,6 +246,7 @@ public final class HaReporter {
                 roles(TaskDefinition::isStored),
                 demand(view),
                 missingLabels(view),
+                MissingImports.find(view, engine.tasks()),
                 MissingLinks.findBlockedCalls(view, engine.tasks().all()),
                 durable.get(),
                 engine.reachability().problems(),
@@ -400,7 +402,7 @@ public final class HaReporter {
     private HaReport.TaskReport task(ClusterView view, TaskDefinition task, Map<String, HaReport.TaskOnNode> byNode) {
         List<String> nodes = new ArrayList<>();
         Map<String, String> missingOn = new TreeMap<>();
-        for (Node node : view.members()) {
+        for (Node node : RoleRouter.filter(view.members(), member -> !member.isClient())) {
             node.findIncompatibility(task.name(), task.signature().text())
                     .ifPresentOrElse(reason -> missingOn.put(node.id(), reason), () -> nodes.add(node.id()));
         }
@@ -421,7 +423,8 @@ public final class HaReporter {
     }
 
     private HaReport.Promise promise(TaskDefinition task) {
-        if (task.isStored() && commitsWithStore.test(task)) {
+        // Only a worker has the transaction manager and the data source of the method.
+        if (task.isStored() && !task.isImported() && commitsWithStore.test(task)) {
             return task.signature().async() ? HaReport.Promise.EXACTLY_ONCE_IF_COMPLETE : HaReport.Promise.EXACTLY_ONCE;
         }
         boolean repeats = task.retry().maxAttempts() > 1

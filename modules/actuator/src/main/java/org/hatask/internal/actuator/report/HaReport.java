@@ -369,6 +369,7 @@ public record HaReport(
      * @param health the member's health according to this node's failure detection
      * @param masterEligible whether the member may become master
      * @param acceptsTasks whether the member executes tasks
+     * @param client whether the member belongs to an application that only imports the tasks
      * @param links the directions in which the member uses links
      * @param linkUri the address of the member's link port, or null
      * @param weight the member's relative share of the work
@@ -394,6 +395,7 @@ public record HaReport(
             HealthInfo health,
             boolean masterEligible,
             boolean acceptsTasks,
+            boolean client,
             NodeLinks links,
             @Nullable URI linkUri,
             int weight,
@@ -519,7 +521,7 @@ public record HaReport(
      * @param stored whether the task is durable or has a schedule. Such executions do not count as calls
      * @param promise how often the effects of one call can happen, as declared on this node
      * @param nodes the ids of the members, in any role, that have the task or do not publish their tasks
-     * @param missingOn the reason by id for each member that lacks the task or has another signature
+     * @param missingOn the reason by id for each member, except clients, that lacks the task or has another signature
      * @param excludedOn the reason by id for each member that may not execute the task, whatever its health
      * @param method the class and name of the annotated method
      * @param maxAttempts the maximum number of attempts per call

@@ -77,6 +77,7 @@ public record MemberReporter(Supplier<TaskRegistry> registry, LinkTransport tran
                 health(node, findings),
                 node.masterEligible(),
                 node.acceptsTasks(),
+                node.isClient(),
                 node.links(),
                 node.linkUri(),
                 node.weight(),

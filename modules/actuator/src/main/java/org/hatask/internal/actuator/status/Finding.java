@@ -40,6 +40,8 @@ public record Finding(
         /** No node has the role of durable or scheduled tasks. */
         STORED_ROLE,
         MISSING_LABEL,
+        /** No node has a task that this client imports. */
+        MISSING_IMPORT,
         /** No available node may run the work. */
         NO_WORKER,
         /** Only the direct calls of this node cannot reach the node. */
@@ -162,7 +164,9 @@ public record Finding(
                 && switch (runbook) {
                     case NO_MASTER -> node == null; // A master that is named may be unreachable only from this node.
                     // Direct calls need the links of this node, and only this node knows whether its calls fail.
-                    case NO_NODE_FOR_TASKS -> cause != Cause.GENERAL && cause != Cause.NO_WORKER;
+                    // Clients with other imports have the same empty list of tasks.
+                    case NO_NODE_FOR_TASKS ->
+                        cause != Cause.GENERAL && cause != Cause.NO_WORKER && cause != Cause.MISSING_IMPORT;
                     case DURABLE_TASKS_WITHOUT_NODE -> cause != Cause.UNREADABLE;
                     case LONG_RUN ->
                         subject != null && subject.taskId() != null; // Other runs are not in the task store.

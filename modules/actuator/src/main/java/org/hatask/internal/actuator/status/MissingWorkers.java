@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.hatask.internal.actuator.report.HaReport;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.status.Finding.Cause;
 import org.hatask.internal.durable.watch.DurableStatus;
@@ -48,14 +49,17 @@ final class MissingWorkers {
         missingSince = since;
         List<Finding> combined = new ArrayList<>(findings);
         combined.removeAll(effects);
-        Finding finding = isWorkOverdue(effects, since, input) ? overdue(effects, since) : idle(since);
+        Finding finding = isWorkOverdue(effects, since, input) ? overdue(effects, since) : idle(effects, since);
         combined.add(finding.causedBy(Cause.NO_WORKER));
         return combined;
     }
 
     private static boolean isEffect(Finding finding, StatusInput input) {
         return switch (finding.runbook()) {
-            case NO_NODE_FOR_TASKS -> true;
+            // If the running workers lack a task, more of them do not help.
+            case NO_NODE_FOR_TASKS ->
+                finding.cause() != Cause.MISSING_IMPORT
+                        || input.members().stream().noneMatch(HaReport.MemberInfo::acceptsTasks);
             case NO_MASTER -> finding.node() == null && !input.hasCandidate();
             case TASKS_STALLED -> finding.cause() == Cause.NO_WORKER;
             default -> false;
@@ -92,12 +96,17 @@ final class MissingWorkers {
         return !from.plus(PATIENCE).isAfter(to);
     }
 
-    private static Finding idle(Instant since) {
+    private static Finding idle(List<Finding> effects, Instant since) {
+        String imports = effects.stream()
+                .filter(finding -> finding.cause() == Cause.MISSING_IMPORT)
+                .map(finding -> finding.text() + ". ")
+                .collect(Collectors.joining());
         return Finding.of(
                 Severity.INFO,
                 Runbook.NO_NODE_FOR_TASKS,
                 null,
-                "Workers are missing. That becomes a problem when work has waited or kept failing for two minutes",
+                "Workers are missing. " + imports
+                        + "That becomes a problem when work has waited or kept failing for two minutes",
                 since,
                 null);
     }

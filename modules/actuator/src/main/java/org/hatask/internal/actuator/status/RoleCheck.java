@@ -17,12 +17,15 @@ import org.hatask.internal.actuator.status.Finding.Cause;
 import org.hatask.internal.balance.MissingLinks;
 import org.hatask.internal.cluster.Labels;
 
-/** Checks that each task has a node with its role and its labels, and a link to that node. {@link MasterCheck} covers the masters. */
+/** Checks that a node has each task, its role and its labels, and that a link leads there. {@link MasterCheck} covers the masters. */
 final class RoleCheck implements Check {
 
     @Override
     public List<Finding> run(StatusInput input) {
         List<Finding> found = new ArrayList<>();
+        if (!input.missingImports().isEmpty()) {
+            found.add(missingImports(input.missingImports()));
+        }
         for (Role role : List.of(Role.WORKER, Role.ANY)) {
             if (input.roles().contains(role) && !input.hasNodeForCalls(role)) {
                 found.add(noNodeForCalls(input, role));
@@ -44,6 +47,15 @@ final class RoleCheck implements Check {
                     blocked.remedy()));
         }
         return found;
+    }
+
+    private static Finding missingImports(List<String> tasks) {
+        return warning(
+                        Runbook.NO_NODE_FOR_TASKS,
+                        "No node has the " + (tasks.size() == 1 ? "task " : "tasks ") + quote(String.join(", ", tasks)),
+                        "Start a worker that implements the imported interface, with the same ha.cluster. A client"
+                                + " reaches only one cluster. Durable tasks wait and are not lost")
+                .causedBy(Cause.MISSING_IMPORT);
     }
 
     private static Finding noNodeForCalls(StatusInput input, Role role) {

@@ -101,6 +101,9 @@ public record Status(Set<TaskCategory> categories, List<Finding> findings, NodeP
         if (has(finding -> finding.runbook() == Runbook.NO_NODE_FOR_TASKS && finding.cause() == Cause.NO_WORKER)) {
             return "Some tasks can run only after a worker has started";
         }
+        if (has(finding -> finding.cause() == Cause.MISSING_IMPORT)) {
+            return "Imported tasks that no node has cannot run";
+        }
         String waiting = findings.stream()
                 .filter(finding -> finding.cause() == Cause.STORED_ROLE)
                 .map(Finding::name)

@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param storedRoles the roles of the application's durable and scheduled tasks
  * @param demand what this node needs from the nodes that accept tasks
  * @param missingLabels the labels for lack of which no node can execute a task or become master of a group
+ * @param missingImports the {@linkplain MissingImports imported tasks that no member has}
  * @param blockedCalls the direct calls that this node cannot make for lack of links
  * @param durable the status of durable tasks, or null if the application has none
  * @param linkProblems the failed connections from and to this node
@@ -68,6 +69,7 @@ public record StatusInput(
         Set<Role> storedRoles,
         WorkerDemand demand,
         MissingLabels missingLabels,
+        List<String> missingImports,
         MissingLinks.@Nullable BlockedCalls blockedCalls,
         @Nullable DurableStatus durable,
         List<LinkProblem> linkProblems,

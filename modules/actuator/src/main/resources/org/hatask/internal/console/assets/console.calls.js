@@ -36,23 +36,23 @@ export function calls(report, tasks, withTotals) {
       : table(
           'Calls',
           ['Task', 'Role', '#Calls', 'Rate', '#Median', '#99 %', '#Failed', '#Retries', '#Executed', 'On'],
-          tasks.map(task => callRow(task, report.members)),
+          tasks.map(callRow),
         ),
   );
 }
 
 /** Renders the facts of the table of calls that also apply to a stored task. */
-export function declaration(task, members) {
+export function declaration(task) {
   return section(
     { id: 'declaration', title: 'Declaration' },
-    facts({ Role: task.role, Promise: PROMISES[task.promise], Nodes: nodesOf(task, members) }),
+    facts({ Role: task.role, Promise: PROMISES[task.promise], Nodes: nodesOf(task) }),
   );
 }
 
-function nodesOf({ nodes, missingOn }, members) {
+function nodesOf({ nodes, missingOn }) {
   const missing = Object.entries(missingOn);
   return [
-    `${nodes.length} of ${members.length}`,
+    `${nodes.length} of ${nodes.length + missing.length}`,
     missing.length > 0 && h('small', null, missing.map(([node, lack]) => `${node} ${lack}`).join(', ')),
   ];
 }
@@ -70,7 +70,7 @@ function callsNote({ totals, members, node: self }) {
   );
 }
 
-function callRow(task, members) {
+function callRow(task) {
   return h(
     'tr',
     { 'data-key': task.task },
@@ -86,7 +86,7 @@ function callRow(task, members) {
     ),
     figure('Retries', number(task.retries)),
     figure('Executed', number(task.executed)),
-    cell('On', nodesOf(task, members), byNode(task)),
+    cell('On', nodesOf(task), byNode(task)),
   );
 }
 

@@ -124,7 +124,7 @@ export function membersInBrief(report, now) {
 
 function memberRow(node, report, ...cells) {
   const isSelf = node.id === report.node.id;
-  const role = roleOf(node, report);
+  const role = node.client ? 'CLIENT' : roleOf(node, report);
   const details = [
     node.version && `version ${node.version}`,
     node.zone && `zone ${node.zone}`,

@@ -96,7 +96,7 @@ export const tasksView = {
           { id: 'activity', title: 'Last hour', note: 'on all nodes, per minute' },
           charts(activity, now, params.task),
         ),
-      !isIndex && durable && stored.length > 0 && declaration(stored[0], report.members),
+      !isIndex && durable && stored.length > 0 && declaration(stored[0]),
       (called.length > 0 || (isIndex && declared.length === 0)) && calls(report, called, isIndex),
       limited?.limits?.length > 0 && limits(limited.limits, limited.countCap),
     ].filter(Boolean);

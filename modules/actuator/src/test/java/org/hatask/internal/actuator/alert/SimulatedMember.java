@@ -376,6 +376,7 @@ final class SimulatedMember {
                 health,
                 member.masterEligible(),
                 member.acceptsTasks(),
+                member.isClient(),
                 member.links(),
                 null,
                 member.weight(),

@@ -231,6 +231,7 @@ final class SimulatedNode implements HealthListener {
                 roles(true),
                 WorkerDemand.NONE,
                 MissingLabels.NONE,
+                List.of(),
                 null,
                 cluster.durableStatus(),
                 List.of(),

@@ -86,6 +86,7 @@ class StatusEvaluatorTest {
     private Map<String, WorkReport> work = Map.of();
     private Diagnosis diagnosis = Diagnosis.NONE;
     private MissingLabels missingLabels = MissingLabels.NONE;
+    private List<String> missingImports = List.of();
     private Set<Role> roles = Set.of(Role.MASTER, Role.ANY);
     private Set<Role> storedRoles = Set.of();
     private WorkerDemand demand = WorkerDemand.NONE;
@@ -119,6 +120,7 @@ class StatusEvaluatorTest {
                 storedRoles,
                 demand,
                 missingLabels,
+                missingImports,
                 null,
                 durable,
                 List.of(),
@@ -145,6 +147,7 @@ class StatusEvaluatorTest {
                 health,
                 !id.equals("web"),
                 !id.equals("web"),
+                false,
                 NodeLinks.BOTH,
                 null,
                 1,
@@ -337,6 +340,30 @@ class StatusEvaluatorTest {
         assertThat(levelAfter(0, web, member("n1", "a", "UP", HEALTHY)))
                 .as("the last worker is the master")
                 .isEqualTo(StatusLevel.OK);
+    }
+
+    @Test
+    void aClientWithoutWorkersOnlyInformsThatNoNodeHasItsTasks() {
+        missingImports = List.of("render.pdf", "render.preview");
+
+        HaReport.ClusterStatus status = evaluate(scaleToZero());
+
+        assertThat(status.level()).isEqualTo(StatusLevel.OK);
+        assertThat(texts(status, Severity.INFO))
+                .singleElement()
+                .asString()
+                .startsWith("Workers are missing. No node has the tasks render.pdf, render.preview. That becomes");
+    }
+
+    @Test
+    void anImportThatTheRunningWorkersLackIsAWarningThatEachClientReports() {
+        missingImports = List.of("render.pdf");
+
+        Status status = status(member("web", "w", "UP", HEALTHY), member("n1", "a", "UP", HEALTHY));
+
+        assertThat(texts(status.toReport(), Severity.WARNING)).containsExactly("No node has the task render.pdf");
+        assertThat(status.summary()).isEqualTo("Imported tasks that no node has cannot run");
+        assertThat(status.findings()).noneMatch(Finding::isSameOnAllNodes);
     }
 
     @Test
