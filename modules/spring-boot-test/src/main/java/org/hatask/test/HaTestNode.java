@@ -5,7 +5,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.hatask.HaCluster;
 import org.hatask.internal.node.ClusterParts;
-import org.hatask.internal.node.Engine;
 import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
@@ -118,9 +117,10 @@ public final class HaTestNode {
                 && !current.context().getBean(ClusterParts.class).state().isRejected();
     }
 
-    /** Returns whether the application of this running node imports its tasks. */
+    /** Returns whether the node was a client at its last start. */
     boolean isClient() {
-        return bean(Engine.class).tasks().isClient();
+        NodeProcess current = process;
+        return current != null && current.isClient();
     }
 
     /** Returns the name of the cluster that the node joined at its last start; empty before the first start. */

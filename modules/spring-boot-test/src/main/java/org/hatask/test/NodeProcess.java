@@ -32,6 +32,7 @@ final class NodeProcess {
     private final TaskStoreConnection taskStore;
     private final MemoryStore coordinationStore;
     private final MemoryPort networkPort;
+    private final boolean isClient;
     private final Set<CompletableFuture<?>> calls = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Void> halted = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -49,6 +50,7 @@ final class NodeProcess {
         this.coordinationStore =
                 (MemoryStore) context.getBean(ClusterParts.class).coordination();
         this.networkPort = Objects.requireNonNull(context.getBean(Engine.class).memoryPort());
+        this.isClient = context.getBean(Engine.class).tasks().isClient();
     }
 
     ConfigurableApplicationContext context() {
@@ -60,18 +62,22 @@ final class NodeProcess {
         return context.getEnvironment().getRequiredProperty("ha.cluster");
     }
 
+    boolean isClient() {
+        return isClient;
+    }
+
     boolean isDead() {
         return dead;
     }
 
     /**
      * Waits until the node has stored its schedules. A schedule that is stored after the clock was moved would start at the new time
-     * and miss no run.
+     * and miss no run. A client declares no schedules.
      */
     void awaitSchedules() {
         HaTestCluster.awaitUntil(
                 "node " + id + " has stored its schedules",
-                () -> dead || context.getBean(TaskManager.class).hasStoredSchedules());
+                () -> dead || isClient || context.getBean(TaskManager.class).hasStoredSchedules());
     }
 
     /** Creates a future for a call from the test. The future fails if this process is killed first. */

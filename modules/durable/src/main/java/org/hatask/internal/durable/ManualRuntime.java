@@ -180,12 +180,10 @@ public final class ManualRuntime {
 
     private void advance(Runnable readResults) {
         DurableRuntime runtime = started().runtime();
-        // A client leaves batches and expired tasks to the workers.
-        if (!dependencies.registry().get().isClient()) {
-            do {
-                runtime.batches.advanceAll();
-            } while (runtime.housekeeper.failExpired());
-        }
+        boolean failsExpired = !dependencies.registry().get().isClient(); // A client stores no failure.
+        do {
+            runtime.batches.advanceAll();
+        } while (failsExpired && runtime.housekeeper.failExpired());
         readResults.run();
     }
 

@@ -110,7 +110,7 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
                 .findFirst()
                 .orElseThrow();
         String ids = sql.substring(sql.indexOf("SELECT id"), sql.indexOf(") c HAVING"));
-        String plan = jdbc.queryForObject("EXPLAIN ANALYZE " + ids, String.class, "mail", TaskCounts.CAP);
+        String plan = jdbc.queryForObject("EXPLAIN ANALYZE " + ids, String.class, 0, "mail", TaskCounts.CAP);
         assertThat(plan).contains("index sorted").containsPattern("scanCount: 1000\\d\\b");
     }
 
