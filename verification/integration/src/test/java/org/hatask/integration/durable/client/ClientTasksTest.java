@@ -25,10 +25,13 @@ import javax.sql.DataSource;
 import org.hatask.BatchState;
 import org.hatask.DurableTask;
 import org.hatask.FailedTask;
+import org.hatask.HaCluster;
+import org.hatask.HaNode;
 import org.hatask.HaSchedules;
 import org.hatask.HaTasks;
 import org.hatask.TaskState;
 import org.hatask.Timing;
+import org.hatask.integration.StoreInternals;
 import org.hatask.integration.TasksInH2;
 import org.hatask.integration.durable.client.Rendering.NewInvoice;
 import org.hatask.integration.durable.client.Rendering.NewPrinter;
@@ -180,6 +183,21 @@ class ClientTasksTest {
         awaitState(again, SUCCEEDED);
         awaitState(once, FAILED);
         awaitOneAlert(once, FailedTask.Reason.OUTCOME_UNKNOWN);
+    }
+
+    @Test
+    void aLimitedTaskKeepsItsClaimWhileTheLastWorkerMayStillRunIt() {
+        HaNode worker =
+                cluster.add("worker", "ha.durable.lease=5m").bean(HaCluster.class).self();
+        DurableTask limited = tasks.prepare("limited", "page").submit();
+        awaitStarts(1);
+
+        cluster.cut("worker");
+
+        await().atMost(LONG).during(A_MOMENT).until(() -> StoreInternals.countLeases(api.context()) == 1);
+        assertThat(state(limited)).isEqualTo(RUNNING);
+        StoreInternals.endLease(api.context(), worker);
+        awaitState(limited, PENDING);
     }
 
     @Test
