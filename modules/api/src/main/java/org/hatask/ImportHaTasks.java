@@ -32,6 +32,8 @@ import java.lang.annotation.Target;
  *       method that is no task runs in the client.
  *   <li>A durable task has a {@link HaTask#retry()} or {@link NodeLoss#FAIL}.
  *   <li>No task has a {@link HaTask#group()}, an {@link HaTask#offRole()} or {@code @Scheduled}.
+ *   <li>A task whose limit needs a key has its {@link TaskKey} in the interface.
+ *   <li>With method security, no task has {@code @PostAuthorize} or {@code @PostFilter}.
  *   <li>{@code ha.cluster} is set, except on a standalone node. {@code ha.topology} is {@code cluster}, and
  *       {@code ha.node.accepts-tasks} is not set to true.
  * </ul>

@@ -35,6 +35,11 @@ record ImportRules(TaskMethod task) {
                 "has an offRole that keeps a call on the calling node, but a client executes no tasks.",
                 "Remove offRole, or move the method to an interface that is not imported.");
         refuseIf(
+                (task.annotation().limit().ordered() || task.annotation().limit().perKey())
+                        && task.keyParameter() == BalanceSettings.NO_KEY,
+                "has a limit that needs a key, but no key parameter. A client stores the key with each task.",
+                "Annotate the key parameter of the interface with @TaskKey.");
+        refuseIf(
                 retry.isDefault(),
                 "is durable and has no retry. A client stores the number of attempts with each task, and does not know"
                         + " ha.durable.retry of the executing application.",
@@ -50,6 +55,13 @@ record ImportRules(TaskMethod task) {
         boolean isSameTask = declared.name().equals(task.name());
         if (isSameTask) {
             refuseMovedParameters(declared);
+            if (declared.keyParameter() != task.keyParameter()) {
+                log.warn(
+                        "{} has another @TaskKey than the interface {}. The tasks of an application that imports the"
+                                + " interface would not have this key. Move @TaskKey to the interface",
+                        task.where(),
+                        declared.beanClass().getName());
+            }
         }
         // Another name is deliberate if the annotation states it, as for two beans with one interface.
         if (isSameTask ? declared.isDurable() != task.isDurable() : !task.hasDeclaredName()) {

@@ -249,12 +249,12 @@ public final class Dispatcher implements AutoCloseable {
 
     /**
      * Returns the nodes that a call of an {@code ALL} task addresses. A node that is just starting first waits for the
-     * list of members, because the call would otherwise reach only this node.
+     * list of members, because the call would otherwise reach only this node. A client waits for a first worker.
      */
     private List<Node> awaitMembers(TaskDefinition task, String taskId) {
         long until = System.nanoTime() + environment.waits().electionWait().toNanos();
         ClusterView view = cluster.view();
-        while (view.members().isEmpty()
+        while ((task.isImported() ? RoleRouter.recipients(view, task) : view.members()).isEmpty()
                 && view.self().state() != NodeState.DRAINING
                 && until - System.nanoTime() > 0
                 && !stopped) {

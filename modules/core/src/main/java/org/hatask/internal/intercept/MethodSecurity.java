@@ -66,6 +66,9 @@ public final class MethodSecurity {
             if (task.stored().bulk() > 0) {
                 requireNoUserInBulk(beans, task);
             }
+            if (task.isImported()) {
+                requireNoRuleAboutResult(beans, task);
+            }
             String rule = task.schedule().isDeclared() || !propagatesUser ? findRuleThatNeedsUser(beans, task) : null;
             if (rule != null && task.schedule().isDeclared()) {
                 throw new InvalidTaskException(
@@ -79,6 +82,20 @@ public final class MethodSecurity {
                         "Task '" + task + "' has " + rule + ", but ha.security.propagate-user is false."
                                 + " The task has no user, so every call would be denied.",
                         "Remove the property, or move the rule to the method that calls the task.");
+            }
+        }
+    }
+
+    /** A client checks only the rules before the call, and cannot see whether the executing application has method security. */
+    private static void requireNoRuleAboutResult(ListableBeanFactory beans, TaskDefinition task) {
+        Method method = task.signature().method();
+        Class<?> type = typeOf(beans, task);
+        for (String rule : List.of("PostAuthorize", "PostFilter")) {
+            if (find(PACKAGE + "access.prepost." + rule, method, type).isPresent() && isSecured(beans, method, type)) {
+                throw new InvalidTaskException(
+                        "The imported task '" + task + "' has @" + rule + ", which a client does not apply.",
+                        "Move the rule to the method that calls the task, or to the implementation in an application"
+                                + " with @EnableMethodSecurity.");
             }
         }
     }

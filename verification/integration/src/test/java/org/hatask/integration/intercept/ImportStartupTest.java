@@ -10,6 +10,7 @@ import org.hatask.HaCluster;
 import org.hatask.HaException;
 import org.hatask.HaTask;
 import org.hatask.ImportHaTasks;
+import org.hatask.Limit;
 import org.hatask.MasterOnly;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.OffRole;
@@ -29,6 +30,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.security.access.prepost.PostAuthorize;
+import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 
@@ -139,6 +142,24 @@ class ImportStartupTest {
         class Importer {}
     }
 
+    interface WithoutKey {
+        @HaTask(name = "a", delivery = DURABLE, retry = @Retry, limit = @Limit(ordered = true))
+        void run(String account);
+
+        @ImportHaTasks(WithoutKey.class)
+        class Importer {}
+    }
+
+    interface CheckedResult {
+        @HaTask(name = "a")
+        @PostAuthorize("returnObject == authentication.name")
+        String owner();
+
+        @EnableMethodSecurity
+        @ImportHaTasks(CheckedResult.class)
+        class Importer {}
+    }
+
     static class OwnTask {
         @HaTask(name = "own")
         public void run() {}
@@ -168,6 +189,8 @@ class ImportStartupTest {
                 mistake("has a group", "a task without a group", Grouped.Importer.class),
                 mistake("has an offRole", "Remove offRole", Skipping.Importer.class),
                 mistake("has @Scheduled", "to the implementing method", Nightly.Importer.class),
+                mistake("no key parameter", "with @TaskKey", WithoutKey.Importer.class),
+                mistake("has @PostAuthorize", "Move the rule", CheckedResult.Importer.class),
                 mistake("Two tasks have the name", "another name", Api.class, SameName.Importer.class),
                 mistake("durable listener with the phase", "remove the phase", EarlyListener.Importer.class),
                 mistake("tasks of its own: [own]", "Move these tasks", Api.class, OwnTask.class),

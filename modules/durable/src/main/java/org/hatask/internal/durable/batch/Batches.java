@@ -78,17 +78,20 @@ public final class Batches implements TaskFeature {
         sweeps = new BatchSweeps(tasks, store, this::wake);
         stateMachine =
                 new BatchStateMachine(tasks, store, sweeps, thenTasks, retention, parents::mayBeRunning, announce);
-        coordinator = new BatchCoordinator(tasks, store, this::advance, jobs);
+        coordinator = new BatchCoordinator(tasks, store, this::mayAdvance, this::advance, jobs);
         cancelling = new CancellingBatches(reserved, System::nanoTime);
     }
 
     /**
-     * Makes one advance. A client only releases the children, because staged children create no demand for a first worker. The later
+     * A client only releases the children, because staged children create no demand for a first worker. The later
      * advances need the workers' declarations and retention.
      */
+    private boolean mayAdvance(Batch batch) {
+        return batch.state == Batch.State.STAGING || batch.state == Batch.State.RELEASING || !registry.isClient();
+    }
+
     private boolean advance(Batch batch) {
-        boolean awaitsRelease = batch.state == Batch.State.STAGING || batch.state == Batch.State.RELEASING;
-        return (awaitsRelease || !registry.isClient()) && stateMachine.advance(batch);
+        return mayAdvance(batch) && stateMachine.advance(batch);
     }
 
     @Override
@@ -107,7 +110,7 @@ public final class Batches implements TaskFeature {
             changed = false;
             for (Batch batch : store.list(stored(UNFINISHED), null, TaskQuery.MAX)) {
                 Batch.State before = batch.state;
-                changed |= stateMachine.advance(batch)
+                changed |= advance(batch)
                         || store.find(batch.id)
                                 .filter(stored -> stored.state != before)
                                 .isPresent();

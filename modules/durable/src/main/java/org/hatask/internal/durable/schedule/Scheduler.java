@@ -313,7 +313,7 @@ final class Scheduler {
             store.updatePage(List.of(ended));
             schedule = store.find(identity).orElse(null);
         }
-        if (schedule != null && schedule.isDeletable()) {
+        if (schedule != null && schedule.isDeletable() && !node.registry().isClient()) {
             if (!schedule.keepsFailures()) {
                 unresolvedFailure(schedule).ifPresent(failed -> tasks.change(List.of(failed.id()), this::resolve));
             }
@@ -343,7 +343,8 @@ final class Scheduler {
         if (run != null && schedule.isOutdated(run)) {
             TaskChange superseded = new TaskChange(run, Transitions.supersede(run, tasks.now()));
             return Optional.of(new Change(schedule.withoutRun(run), List.of(), List.of(superseded)));
-        } else if (run != null ? run.state().isOpen() : store.isOpen(runId)) {
+        } else if (run != null ? run.state().isOpen() : node.registry().isClient() || store.isOpen(runId)) {
+            // A client stores no failure, so it leaves a missing run to a worker.
             return Optional.empty();
         }
         return Optional.of(finish(schedule, run != null ? run : failMissingRun(schedule, runId), runs));

@@ -115,7 +115,7 @@ public enum Job {
             // registration on a new database server. No worker could claim a task without that confirmation.
             case RENEW_THE_LEASE, RECOVER_TASKS_OF_LOST_NODES, CLAIM_DUE_TASKS, CHECK_CLAIMED_TASKS -> true;
             // These jobs serve the client's own submissions. It advances a batch only until the release.
-            case POLL_AWAITED_RESULTS, READ_SIGNALLED_RESULTS, CHECK_BATCHES, CONTINUE_BATCHES -> true;
+            case POLL_AWAITED_RESULTS, READ_SIGNALLED_RESULTS, CHECK_BATCHES, CONTINUE_BATCHES, POLL_BATCHES -> true;
             // These jobs serve the status.
             case READ_CHANGED_LIMITS,
                     COUNT_FAILURES,
@@ -127,7 +127,7 @@ public enum Job {
                     SAVE_THE_ACTIVITY,
                     CHECK_THE_VERSION_OF_THE_TABLES -> true;
             // These jobs would fail, end or delete the workers' data by the settings of the client.
-            case UPDATE_DECLARED_SCHEDULES, SUBMIT_SCHEDULED_RUNS, POLL_BATCHES, EXPIRE_AND_DELETE_OLD_TASKS -> false;
+            case UPDATE_DECLARED_SCHEDULES, SUBMIT_SCHEDULED_RUNS, EXPIRE_AND_DELETE_OLD_TASKS -> false;
             // These jobs serve only the execution of tasks.
             case CLAIM_FURTHER_TASKS,
                     START_WAITING_TASKS,
