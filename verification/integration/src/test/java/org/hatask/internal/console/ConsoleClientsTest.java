@@ -89,8 +89,6 @@ class ConsoleClientsTest extends ConsoleFixture {
         show("nodes");
         browser.awaitText("#nodes [data-key=api] .role", "CLIENT");
         browser.awaitText("#nodes [data-key=worker] .role", "MASTER");
-        browser.awaitText("#timeline", "worker");
-        assertThat(browser.text("#timeline")).doesNotContain("api");
         judge("client-nodes");
         show("tasks");
         browser.awaitText("#calls [data-key='render.preview']", "1 of 1");

@@ -57,7 +57,7 @@ export function timeline(history, members, span, now) {
     width > 0 &&
       drawing(
         history,
-        members.filter(node => !node.client).map(node => node.id),
+        members.map(node => node.id),
         beginOf(span, history.terms, now),
         now,
         width,
