@@ -159,6 +159,10 @@ class TwoApplicationsTest {
             assertThat(cluster.workers()).map(HaTestNode::id).containsExactly("n1");
             assertThat(client.context().getEnvironment().getProperty("spring.application.version"))
                     .isEqualTo("99");
+            assertThat(List.of(cluster.node("n1"), client))
+                    .as("only the first node of an application creates the tables of its entities")
+                    .map(node -> node.context().getEnvironment().getProperty("spring.jpa.hibernate.ddl-auto"))
+                    .containsExactly("none", "update");
 
             assertThat(client.bean(Renderer.class).preview(3)).isEqualTo("preview 3");
             client.bean(Renderer.class).pdf(3);
