@@ -118,7 +118,9 @@ class TwoApplicationsTest {
         @Test
         void theSubmissionsAreListedAndNeitherRunNorExpire(@Autowired TestTasks testTasks) {
             renderer.pdf(7);
-            tasks.prepare(() -> renderer.pdf(8)).timeToLive(Duration.ofMinutes(1)).submit();
+            tasks.prepare(() -> renderer.pdf(8))
+                    .timeToLive(Duration.ofMinutes(1))
+                    .submit();
             testTasks.moveClock(Duration.ofHours(1));
 
             assertThat(testTasks.runDue()).isEmpty();
@@ -167,12 +169,19 @@ class TwoApplicationsTest {
             assertThat(client.bean(Renderer.class).preview(3)).isEqualTo("preview 3");
             client.bean(Renderer.class).pdf(3);
 
-            await().until(() -> client.bean(HaTasks.class).count("render.pdf", Set.of(SUCCEEDED)), Map.of(SUCCEEDED, 1L)::equals);
-            assertThat(cluster.runsOf("render.pdf")).singleElement().matches(run -> !run.node().equals("c1"));
+            await().until(
+                            () -> client.bean(HaTasks.class).count("render.pdf", Set.of(SUCCEEDED)),
+                            Map.of(SUCCEEDED, 1L)::equals);
+            assertThat(cluster.runsOf("render.pdf"))
+                    .singleElement()
+                    .matches(run -> !run.node().equals("c1"));
             for (String id : List.of("c1", "n1", "n2")) {
                 HaReport report = report(cluster.node(id));
                 assertThat(report.status().concerns()).isEmpty();
-                assertThat(report.members()).filteredOn(MemberInfo::client).map(MemberInfo::id).containsExactly("c1");
+                assertThat(report.members())
+                        .filteredOn(MemberInfo::client)
+                        .map(MemberInfo::id)
+                        .containsExactly("c1");
                 assertThat(report.tasks()).isNotEmpty().allSatisfy(task -> {
                     assertThat(task.nodes()).containsExactly("n1", "n2");
                     assertThat(task.missingOn()).isEmpty();
@@ -197,7 +206,10 @@ class TwoApplicationsTest {
             api.bean(Renderer.class).pdf(1);
 
             assertThat(report(api).status().level()).isEqualTo(StatusLevel.OK);
-            assertThat(concerns(api)).singleElement().asString().contains("No node has the tasks render.pdf, render.preview.");
+            assertThat(concerns(api))
+                    .singleElement()
+                    .asString()
+                    .contains("No node has the tasks render.pdf, render.preview.");
             assertThat(cluster.runsOf("render.pdf")).isEmpty();
 
             cluster.add("n1");

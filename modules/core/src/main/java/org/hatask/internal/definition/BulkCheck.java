@@ -27,9 +27,7 @@ record BulkCheck(TaskMethod task) {
                 "and @Scheduled, but the runs of a schedule have no lists to join",
                 "Move @Scheduled to another task that calls this one");
         refuseIf(
-                !task.isDurable(),
-                "but is not durable, and only stored tasks can be joined",
-                "Set delivery = DURABLE");
+                !task.isDurable(), "but is not durable, and only stored tasks can be joined", "Set delivery = DURABLE");
         refuseIf(
                 BalanceSettings.hasKey(task.method()) || task.keyParameter() != BalanceSettings.NO_KEY,
                 "and @TaskKey, but a run joins tasks regardless of their keys",

@@ -35,7 +35,8 @@ record ImportRules(TaskMethod task) {
                 "has an offRole that keeps a call on the calling node, but a client executes no tasks.",
                 "Remove offRole, or move the method to an interface that is not imported.");
         refuseIf(
-                (task.annotation().limit().ordered() || task.annotation().limit().perKey())
+                (task.annotation().limit().ordered()
+                                || task.annotation().limit().perKey())
                         && task.keyParameter() == BalanceSettings.NO_KEY,
                 "has a limit that needs a key, but no key parameter. A client stores the key with each task.",
                 "Annotate the key parameter of the interface with @TaskKey.");

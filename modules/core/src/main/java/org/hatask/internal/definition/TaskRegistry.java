@@ -66,7 +66,8 @@ public final class TaskRegistry {
         return own != null
                 && all().stream()
                         .map(each -> each.flow().limit())
-                        .anyMatch(limit -> limit != null && limit.ordered() && limit.name().equals(own.name()));
+                        .anyMatch(limit ->
+                                limit != null && limit.ordered() && limit.name().equals(own.name()));
     }
 
     /** Returns the task that {@code ha.durable.on-failure} names. */

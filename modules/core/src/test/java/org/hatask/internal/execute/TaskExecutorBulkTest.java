@@ -32,7 +32,16 @@ class TaskExecutorBulkTest extends TaskExecutorFixture {
 
     private Outcome run(int tasks, Callable<?> body) {
         Attempt attempt = Attempt.ofRun(
-                Tasks.of(Search.class, "index"), "first", 1, Partition.CLUSTER, 0, nanoTime(), "n7", "", Trace.NONE, tasks);
+                Tasks.of(Search.class, "index"),
+                "first",
+                1,
+                Partition.CLUSTER,
+                0,
+                nanoTime(),
+                "n7",
+                "",
+                Trace.NONE,
+                tasks);
         return executor.submitStored(attempt, BodyInvoker.running(body), Mockito.mock(Journal.class))
                 .join();
     }

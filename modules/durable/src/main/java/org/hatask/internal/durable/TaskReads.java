@@ -176,8 +176,8 @@ public final class TaskReads {
     /** Counts the tasks of one name. Refuses a wrong name, because the result would otherwise say that no task waits. */
     Map<TaskState, Long> count(String task, Set<TaskState> states) {
         if (registry().find(task).filter(TaskDefinition::isStored).isEmpty()) {
-            throw new IllegalArgumentException(
-                    "There is no durable or scheduled task '" + task + "' on this node. Use one of " + ownNames() + ".");
+            throw new IllegalArgumentException("There is no durable or scheduled task '" + task
+                    + "' on this node. Use one of " + ownNames() + ".");
         }
         return access.store().count(task, states.isEmpty() ? EnumSet.allOf(TaskState.class) : states);
     }

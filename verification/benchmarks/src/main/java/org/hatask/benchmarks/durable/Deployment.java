@@ -168,7 +168,8 @@ final class Deployment implements AutoCloseable {
     /** Sends a command that submits tasks to each process that submits, and waits for all of them. */
     private void requestSubmissions(String command, Load load, String arguments) throws IOException {
         long before = log.submitted();
-        List<ChildProcess> submitters = options.hasEqualNodes() ? List.copyOf(processes.values()) : List.of(submitter());
+        List<ChildProcess> submitters =
+                options.hasEqualNodes() ? List.copyOf(processes.values()) : List.of(submitter());
         submitters.forEach(process -> process.send(command + " " + load.name() + " " + arguments));
         for (ChildProcess process : submitters) {
             process.readResponse();

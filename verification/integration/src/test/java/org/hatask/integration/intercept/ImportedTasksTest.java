@@ -135,8 +135,7 @@ class ImportedTasksTest {
         start("w1", Worker.class);
         await().until(() -> api.getBean(HaCluster.class).master().isPresent());
         start("w2", Worker.class);
-        await().until(() ->
-                NODES.stream().allMatch(node -> members(node).size() == 3));
+        await().until(() -> NODES.stream().allMatch(node -> members(node).size() == 3));
     }
 
     private static ConfigurableApplicationContext start(String id, Class<?> application) {
@@ -170,14 +169,17 @@ class ImportedTasksTest {
 
     @Test
     void aWorkerSeesAMemberWithoutTasksAndVersion() {
-        assertThat(members(NODES.getLast())).filteredOn(Node::isClient).singleElement().satisfies(client -> {
-            assertThat(client.id()).isEqualTo("api");
-            assertThat(client.version()).isNull();
-            assertThat(client.slots()).isEmpty();
-            assertThat(new String(RecordCodec.writeMember(client, null), StandardCharsets.UTF_8))
-                    .contains("\"tasks\":{}")
-                    .doesNotContain("client");
-        });
+        assertThat(members(NODES.getLast()))
+                .filteredOn(Node::isClient)
+                .singleElement()
+                .satisfies(client -> {
+                    assertThat(client.id()).isEqualTo("api");
+                    assertThat(client.version()).isNull();
+                    assertThat(client.slots()).isEmpty();
+                    assertThat(new String(RecordCodec.writeMember(client, null), StandardCharsets.UTF_8))
+                            .contains("\"tasks\":{}")
+                            .doesNotContain("client");
+                });
     }
 
     @Test
@@ -242,6 +244,7 @@ class ImportedTasksTest {
     void theBeanAnswersTheMethodsOfObject() {
         assertThat(List.of(printer, api.getBean(Pages.class), api.getBean(Counter.class)))
                 .doesNotHaveDuplicates()
-                .allSatisfy(bean -> assertThat(bean).hasSameHashCodeAs(bean).asString().contains("haImport:"));
+                .allSatisfy(bean ->
+                        assertThat(bean).hasSameHashCodeAs(bean).asString().contains("haImport:"));
     }
 }

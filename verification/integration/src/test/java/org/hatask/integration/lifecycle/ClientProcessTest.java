@@ -195,7 +195,8 @@ class ClientProcessTest {
 
     private void theOptionsOfASubmissionWork() {
         Instant start = Instant.parse("2100-01-01T00:00:00Z");
-        DurableTask draft = pdf("draft").idempotencyKey("a").startAt(start).priority(3).submit();
+        DurableTask draft =
+                pdf("draft").idempotencyKey("a").startAt(start).priority(3).submit();
         assertThat(pdf("duplicate").idempotencyKey("a").submit().id()).isEqualTo(draft.id());
         assertThat(tasks.find("render.pdf", "a").orElseThrow())
                 .returns(start, DurableTask::dueAt)
@@ -203,7 +204,8 @@ class ClientProcessTest {
         pdf("replacement").idempotencyKey("a").replaceWaiting().submit();
         assertThat(tasks.result(draft.id(), Void.class)).succeedsWithin(TIMEOUT);
 
-        DurableTask delayed = pdf("cancelled").sharedIdempotencyKey("b").startAfter(DAY).submit();
+        DurableTask delayed =
+                pdf("cancelled").sharedIdempotencyKey("b").startAfter(DAY).submit();
         assertThat(tasks.cancel(delayed.id())).isTrue();
         assertThat(state(delayed)).isEqualTo(TaskState.CANCELLED);
         assertThat(effects("render.pdf")).endsWith("replacement").hasSize(2);
@@ -217,7 +219,8 @@ class ClientProcessTest {
     }
 
     private String aDirectCallSurvivesAKilledWorker() {
-        CompletableFuture<String> preview = CompletableFuture.supplyAsync(renderer::preview, Thread::startVirtualThread);
+        CompletableFuture<String> preview =
+                CompletableFuture.supplyAsync(renderer::preview, Thread::startVirtualThread);
         eventually(() -> assertThat(effects("render.preview")).hasSize(1));
         String killed = effects("render.preview").getFirst();
         String survivor = killed.equals("w1") ? "w2" : "w1";
@@ -233,8 +236,8 @@ class ClientProcessTest {
         renderer.cover(new Cover("new", "subtitle"));
         renderer.cover(new Cover("old", null));
 
-        eventually(() -> assertThat(states("render.cover"))
-                .containsExactlyInAnyOrder(TaskState.PENDING, TaskState.SUCCEEDED));
+        eventually(() ->
+                assertThat(states("render.cover")).containsExactlyInAnyOrder(TaskState.PENDING, TaskState.SUCCEEDED));
         assertThat(effects("render.cover")).containsExactly("Cover[title=old]");
     }
 
@@ -342,8 +345,11 @@ class ClientProcessTest {
 
     /** Waits until the API sees exactly these members, and the workers among them have started. */
     private void awaitMembers(String... ids) {
-        Stream.of(ids).filter(workers::containsKey).map(workers::get).forEach(worker -> worker.await(
-                "it has started", TIMEOUT, () -> worker.log().contains("Started RenderWorker")));
+        Stream.of(ids)
+                .filter(workers::containsKey)
+                .map(workers::get)
+                .forEach(worker -> worker.await(
+                        "it has started", TIMEOUT, () -> worker.log().contains("Started RenderWorker")));
         eventually(() -> assertThat(api.getBean(HaCluster.class).members())
                 .map(HaNode::id)
                 .containsExactlyInAnyOrder(ids));

@@ -82,7 +82,8 @@ class ConsoleClientsTest extends ConsoleFixture {
         nodes.awaitAgreement();
         assertThat(renderer.preview(2)).isEqualTo("preview 2");
         HaTasks tasks = nodes.bean("api", HaTasks.class);
-        await().until(() -> tasks.count("render.pdf", Set.of(TaskState.SUCCEEDED)).containsValue(1L));
+        await().until(() ->
+                tasks.count("render.pdf", Set.of(TaskState.SUCCEEDED)).containsValue(1L));
 
         browser.awaitTrue("document.getElementById('concerns').hidden");
         assertThat(nodes.bean("worker", HaReporter.class).evaluate().findings()).isEmpty();

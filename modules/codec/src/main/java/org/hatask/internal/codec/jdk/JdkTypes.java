@@ -52,7 +52,9 @@ public final class JdkTypes {
         if (exact != null || !JdkClasses.isJdkClass(type)) {
             return exact;
         }
-        return BY_FAMILY.computeIfAbsent(type, _ -> Optional.ofNullable(ofFamily(type))).orElse(null);
+        return BY_FAMILY
+                .computeIfAbsent(type, _ -> Optional.ofNullable(ofFamily(type)))
+                .orElse(null);
     }
 
     private static @Nullable JdkType ofFamily(Class<?> type) {

@@ -43,7 +43,12 @@ final class BatchCoordinator {
     private final AtomicBoolean isChecking = new AtomicBoolean();
 
     /** @param advance see {@link BatchStateMachine#advance} */
-    BatchCoordinator(TaskStore tasks, BatchStore store, Predicate<Batch> mayAdvance, Predicate<Batch> advance, BackgroundJobs jobs) {
+    BatchCoordinator(
+            TaskStore tasks,
+            BatchStore store,
+            Predicate<Batch> mayAdvance,
+            Predicate<Batch> advance,
+            BackgroundJobs jobs) {
         this.tasks = tasks;
         this.store = store;
         this.mayAdvance = mayAdvance;
@@ -69,7 +74,9 @@ final class BatchCoordinator {
     private void poll() {
         Instant now = tasks.now();
         // Every unfinished batch is due within this time, and so keeps the poll awake.
-        List<Batch> dueSoon = store.due(now.plus(Batch.MAX_CHECK_INTERVAL), BATCHES_PER_ROUND).stream().filter(mayAdvance).toList();
+        List<Batch> dueSoon = store.due(now.plus(Batch.MAX_CHECK_INTERVAL), BATCHES_PER_ROUND).stream()
+                .filter(mayAdvance)
+                .toList();
         if (!dueSoon.isEmpty()) {
             jobs.wake(Job.POLL_BATCHES);
         }

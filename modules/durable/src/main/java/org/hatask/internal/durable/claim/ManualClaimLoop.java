@@ -82,8 +82,7 @@ public final class ManualClaimLoop {
         ClaimRequest request = poller.requestForOne(names);
         List<TaskRecord> records = store.claim(request);
         for (ClaimedTask first : poller.toClaimed(records, request)) {
-            BulkClaims.groups(withFurtherTasks(first, request))
-                    .forEach(this::run);
+            BulkClaims.groups(withFurtherTasks(first, request)).forEach(this::run);
             due.onChanged(first.task().name());
         }
         return !records.isEmpty();
@@ -130,7 +129,8 @@ public final class ManualClaimLoop {
         // The latest task comes first, because its end lets the tasks continue that wait for it.
         for (int i = started.size() - 1; i >= 0; i--) {
             ClaimedTask task = started.get(i);
-            while (!task.ended().isDone() && !awaited.isWaiting(task.joined().getFirst().record().id())) {
+            while (!task.ended().isDone()
+                    && !awaited.isWaiting(task.joined().getFirst().record().id())) {
                 awaitBriefly(task);
             }
         }
@@ -159,7 +159,9 @@ public final class ManualClaimLoop {
         Throwable thrown = task.ended().join();
         TaskFailure failure = task.record().failure();
         // The failure of a joined task is that of an earlier attempt.
-        if (failure == null || task.record().state() == TaskState.SUCCEEDED || task.joined().size() > 1) {
+        if (failure == null
+                || task.record().state() == TaskState.SUCCEEDED
+                || task.joined().size() > 1) {
             return null;
         }
         return thrown != null ? thrown : new HaException("Task " + task + " has failed: " + failure.message());

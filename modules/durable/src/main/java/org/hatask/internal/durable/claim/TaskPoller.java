@@ -399,7 +399,8 @@ final class TaskPoller {
     }
 
     List<ClaimedTask> toClaimed(List<TaskRecord> records, ClaimRequest request) {
-        Map<String, JoinKey> keys = runner.inputs().joinKeys(records, request.holder().worker());
+        Map<String, JoinKey> keys =
+                runner.inputs().joinKeys(records, request.holder().worker());
         return records.stream()
                 .map(record -> toClaimed(record, request, keys.get(record.id())))
                 .toList();

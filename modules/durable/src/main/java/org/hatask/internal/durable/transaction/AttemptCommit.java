@@ -117,7 +117,9 @@ final class AttemptCommit {
     private synchronized boolean beginWrite() {
         if (state == State.ABANDONED) {
             throw new TaskStoreException(
-                    "The transaction of task " + claim.record() + " was rolled back after its timeout. Stop the attempt.", null);
+                    "The transaction of task " + claim.record()
+                            + " was rolled back after its timeout. Stop the attempt.",
+                    null);
         }
         if (state != State.OPEN) {
             return false;

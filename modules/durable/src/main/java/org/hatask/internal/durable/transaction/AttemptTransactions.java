@@ -329,7 +329,9 @@ public final class AttemptTransactions implements TransactionHook {
     /** Returns the value of the {@link #latestCheckpoint}, or null. */
     public @Nullable String latestValue() {
         List<Change> values = pendingValues().toList();
-        return values.isEmpty() ? committedCheckpoint().value() : values.getLast().json();
+        return values.isEmpty()
+                ? committedCheckpoint().value()
+                : values.getLast().json();
     }
 
     /** Returns the length of the {@link #latestCheckpoint} with this change. With pending steps, it may differ by one name and one gap. */

@@ -87,7 +87,9 @@ final class RollbackRule {
         Class<?> type = target == null ? null : AopUtils.getTargetClass(target);
         TransactionAttribute declared =
                 source == null ? null : source.getTransactionAttribute(invocation.getMethod(), type);
-        if (declared != null && !declared.rollbackOn(failure) && (call.isStopped() || call.attempt().tasks() > 1 || !isExempt(declared, failure))) {
+        if (declared != null
+                && !declared.rollbackOn(failure)
+                && (call.isStopped() || call.attempt().tasks() > 1 || !isExempt(declared, failure))) {
             TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
         }
     }

@@ -71,7 +71,8 @@ public final class AttemptInputs {
     }
 
     /** Deserializes the arguments. A method with {@code bulk} gets the items of all tasks in a new list. */
-    @Nullable Object[] arguments(TaskDefinition task, String values, List<TaskRecord> records) {
+    @Nullable
+    Object[] arguments(TaskDefinition task, String values, List<TaskRecord> records) {
         executor.checkContext(task, values);
         if (task.stored().bulk() == 0) {
             return read(task, records.getFirst());

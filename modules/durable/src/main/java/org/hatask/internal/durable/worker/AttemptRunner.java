@@ -207,12 +207,13 @@ public final class AttemptRunner {
             finishAll(members, this::releaseInPlace);
             return;
         }
-        AttemptJournal journal =
-                new AttemptJournal(first, changeWriter, store.journal(), claimChecks, codec, rules, failuresAfterCommit);
+        AttemptJournal journal = new AttemptJournal(
+                first, changeWriter, store.journal(), claimChecks, codec, rules, failuresAfterCommit);
         List<TaskRecord> records = first.joinedRecords();
         CompletableFuture<Outcome> outcome;
         try {
-            outcome = executor.submitStored(attempt, () -> inputs.arguments(first.task(), attempt.callerContext(), records), journal);
+            outcome = executor.submitStored(
+                    attempt, () -> inputs.arguments(first.task(), attempt.callerContext(), records), journal);
         } catch (RuntimeException | Error e) {
             log.error(
                     "Task {} could not be submitted to the executor. The task returns to the task store to run later",

@@ -278,12 +278,14 @@ public final class ClaimedTasks {
     /** Returns the ids of the tasks that must not start here, because their earlier attempts hold half of the slots of their name. */
     public synchronized Set<String> barredIds() {
         Map<String, Integer> kept = new HashMap<>();
-        overdue.forEach(first -> first.joined().forEach(member -> kept.merge(member.record().id(), 1, Integer::sum)));
+        overdue.forEach(first ->
+                first.joined().forEach(member -> kept.merge(member.record().id(), 1, Integer::sum)));
         Set<String> barred = new HashSet<>();
         for (ClaimedTask claimed : overdue) {
             String id = claimed.record().id();
             // Only an attempt of its own shows that a task is the one that hangs.
-            if (claimed.joined().size() == 1 && 2 * kept.getOrDefault(id, 0) >= slotCount(claimed.task().name())) {
+            if (claimed.joined().size() == 1
+                    && 2 * kept.getOrDefault(id, 0) >= slotCount(claimed.task().name())) {
                 barred.add(id);
             }
         }

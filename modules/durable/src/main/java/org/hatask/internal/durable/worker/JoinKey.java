@@ -16,7 +16,14 @@ public record JoinKey(
         String task, String worker, long epoch, int priority, int attempt, String values, boolean skipsDefaultHandler) {
 
     JoinKey(TaskRecord task, String worker, String values) {
-        this(task.task(), worker, task.epoch(), task.flow().priority(), task.attempt(), values, OnFailure.skipsDefault(task.onFailure()));
+        this(
+                task.task(),
+                worker,
+                task.epoch(),
+                task.flow().priority(),
+                task.attempt(),
+                values,
+                OnFailure.skipsDefault(task.onFailure()));
     }
 
     /**

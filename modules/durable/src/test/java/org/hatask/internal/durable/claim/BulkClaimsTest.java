@@ -10,10 +10,10 @@ import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.Retry;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.worker.ClaimedTask;
 import org.hatask.internal.durable.worker.JoinKey;
+import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

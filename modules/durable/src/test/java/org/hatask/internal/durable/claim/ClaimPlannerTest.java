@@ -81,8 +81,8 @@ class ClaimPlannerTest {
     }
 
     private Plan claim(String demands, int tasks) {
-        Plan plan = planner.plan(parse(demands), _ -> true, Selection.ALL, CEILING)
-                .orElseThrow();
+        Plan plan =
+                planner.plan(parse(demands), _ -> true, Selection.ALL, CEILING).orElseThrow();
         planner.onClaimed(tasks, 0);
         return plan;
     }

@@ -47,7 +47,8 @@ final class PostgreSqlWrites implements WriteStrategy {
     private static final String SUCCEED_ALL_IN_TASK_TRANSACTION = inTaskTransaction(moveToHistory("FOR UPDATE"));
 
     /** One task needs no arrays, and no separate lock that keeps an order. */
-    private static final String SUCCEED_ONE_IN_TASK_TRANSACTION = inTaskTransaction("""
+    private static final String SUCCEED_ONE_IN_TASK_TRANSACTION =
+            inTaskTransaction("""
             WITH ended AS (DELETE FROM {tasks} WHERE %s RETURNING *) INSERT INTO {history} ({columns}) SELECT %s FROM ended t
             """.formatted(isHeld(":"), succeededRow(":")));
 

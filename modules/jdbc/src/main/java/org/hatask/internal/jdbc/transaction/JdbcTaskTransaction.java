@@ -44,9 +44,10 @@ public record JdbcTaskTransaction(
     public static final int IDLE_SECONDS = 10;
 
     /** Finds the rows of the held claims through the primary key. Expects the parameters from {@link #claimsOf}. */
-    private static final Sql IS_HELD = new Sql(d -> "id IN (:ids) AND "
-            + d.filter(
-                    "CONCAT(id, ' ', claim_no, ' ', last_node_id) IN (:claims) AND state = 'RUNNING' AND NOT cancel_requested"));
+    private static final Sql IS_HELD = new Sql(
+            d -> "id IN (:ids) AND "
+                    + d.filter(
+                            "CONCAT(id, ' ', claim_no, ' ', last_node_id) IN (:claims) AND state = 'RUNNING' AND NOT cancel_requested"));
 
     private static final Sql LOCK_CLAIMS = new Sql(d -> d.inTaskTransaction(
             "SELECT 1 FROM {tasks} {primaryKey} WHERE " + IS_HELD.in(d) + " ORDER BY id FOR UPDATE", IDLE_SECONDS));

@@ -231,7 +231,10 @@ abstract class BoundedWorkConformanceTest {
                 "sample",
                 12_000,
                 store -> assertThat(store.samples().choose(name -> true)).hasSizeBetween(1400, 2500));
-        measure("takeover", 100, store -> assertThat(store.abandoned(200, Set.of())).isEmpty());
+        measure(
+                "takeover",
+                100,
+                store -> assertThat(store.abandoned(200, Set.of())).isEmpty());
         measure("claimed tasks", 100, store -> assertThat(store.heldBy("w.2")).hasSize(10));
         measure("expiry", 500, store -> assertThat(store.outdated(8)).hasSize(8));
         measure("startup", 1000, store -> ((JdbcTaskStore) store).afterPropertiesSet());

@@ -130,8 +130,9 @@ abstract class TaskRunConformanceTest extends TaskTransactionConformanceTest {
             AtomicInteger statements = new AtomicInteger();
             recording.beforeStatement = statements::incrementAndGet;
             new TransactionTemplate(new DataSourceTransactionManager(recording))
-                    .executeWithoutResult(_ -> assertThat(writeAll(counted.journal().currentTransaction(), run))
-                            .isTrue());
+                    .executeWithoutResult(
+                            _ -> assertThat(writeAll(counted.journal().currentTransaction(), run))
+                                    .isTrue());
             counts.add(statements.get());
         }
 

@@ -100,12 +100,11 @@ class BulkApplication {
 
         @HaTask(name = "then", delivery = DURABLE)
         public void then(BatchResult result) {
-            script.batches.add(
-                    "%d succeeded, %d failed, %d effects"
-                            .formatted(
-                                    result.succeeded(),
-                                    result.failed(),
-                                    jdbc.queryForObject("SELECT COUNT(*) FROM bulk_effect", Integer.class)));
+            script.batches.add("%d succeeded, %d failed, %d effects"
+                    .formatted(
+                            result.succeeded(),
+                            result.failed(),
+                            jdbc.queryForObject("SELECT COUNT(*) FROM bulk_effect", Integer.class)));
         }
     }
 

@@ -136,8 +136,8 @@ abstract class BulkFixture {
         List<TaskRecord> ended = await().until(
                         () -> records(items),
                         found -> found.stream()
-                                .allMatch(task -> task.state() == state
-                                        || task.state().isFinished()));
+                                .allMatch(task ->
+                                        task.state() == state || task.state().isFinished()));
         assertThat(ended).hasSameSizeAs(items).extracting(TaskRecord::state).isSubsetOf(state);
     }
 

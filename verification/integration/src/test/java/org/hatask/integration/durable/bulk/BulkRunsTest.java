@@ -61,8 +61,8 @@ abstract class BulkRunsTest extends BulkFixture {
     @Extended
     void afterAKillAfterTheCommitNoMemberRunsAgain() {
         CompletableFuture<Void> committed = new CompletableFuture<>();
-        script.inJoinedRun = _ ->
-                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+        script.inJoinedRun =
+                _ -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                     @Override
                     public void afterCommit() {
                         committed.complete(null);
@@ -120,8 +120,8 @@ abstract class BulkRunsTest extends BulkFixture {
     @Test
     void aRunCannotCommitIfOneMemberHasLostItsClaim() {
         DurableStore store = bean(DurableStore.class);
-        script.inJoinedRun = _ -> outsideTheTransaction(() -> store.change(
-                ids.get(script.badItem()), task -> Transitions.markLost(task, store.now(), "Frozen.", 3)));
+        script.inJoinedRun = _ -> outsideTheTransaction(() ->
+                store.change(ids.get(script.badItem()), task -> Transitions.markLost(task, store.now(), "Frozen.", 3)));
 
         submit("index", 30);
 

@@ -52,8 +52,9 @@ class H2BulkRunsTest extends BulkRunsTest {
             ContextRegistry.getInstance().removeThreadLocalAccessor("tenant");
         }
 
-        assertThat(seen).hasSize(90).allSatisfy((item, tenant) -> assertThat(tenant)
-                .isEqualTo(tenants.get(item % 3)));
+        assertThat(seen)
+                .hasSize(90)
+                .allSatisfy((item, tenant) -> assertThat(tenant).isEqualTo(tenants.get(item % 3)));
     }
 
     @Test
@@ -120,8 +121,9 @@ class H2BulkRunsTest extends BulkRunsTest {
 
     @Test
     void aRunCanWaitForAnotherTask() {
-        script.inJoinedRun = _ -> tasks().result(tasks().prepare("other").submit().id(), Void.class)
-                .get();
+        script.inJoinedRun =
+                _ -> tasks().result(tasks().prepare("other").submit().id(), Void.class)
+                        .get();
 
         submit("withoutTransaction", 30);
 

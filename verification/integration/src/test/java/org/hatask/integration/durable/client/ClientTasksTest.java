@@ -187,8 +187,9 @@ class ClientTasksTest {
 
     @Test
     void aLimitedTaskKeepsItsClaimWhileTheLastWorkerMayStillRunIt() {
-        HaNode worker =
-                cluster.add("worker", "ha.durable.lease=5m").bean(HaCluster.class).self();
+        HaNode worker = cluster.add("worker", "ha.durable.lease=5m")
+                .bean(HaCluster.class)
+                .self();
         DurableTask limited = tasks.prepare("limited", "page").submit();
         awaitStarts(1);
 
@@ -267,8 +268,9 @@ class ClientTasksTest {
                 .submit();
 
         await().atMost(LONG)
-                .untilAsserted(() -> assertThat(tasks.find(invoice.id()).orElseThrow().error())
-                        .contains("language"));
+                .untilAsserted(
+                        () -> assertThat(tasks.find(invoice.id()).orElseThrow().error())
+                                .contains("language"));
         assertThat(state(invoice)).isEqualTo(PENDING);
         cluster.restart("worker", Rendering.NEW_WORKER);
         awaitState(invoice, SUCCEEDED);

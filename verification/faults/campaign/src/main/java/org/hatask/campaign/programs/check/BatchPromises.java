@@ -65,8 +65,8 @@ record BatchPromises(History history, List<Violation> violations) {
     private void thenRunsOnceAfterAllChildren(Attempt success, List<FinishedBatch> rounds) {
         List<Program> children = history.program(success).children().toList();
         long failedInBulk = history.recording().tasks().stream()
-                .filter(task -> success.taskId().equals(task.batchId())
-                        && task.task().equals(Declaration.Method.BULK.name()))
+                .filter(task ->
+                        success.taskId().equals(task.batchId()) && task.task().equals(Declaration.Method.BULK.name()))
                 .mapToLong(task -> history.failures(task.id()).size())
                 .sum();
         long roundsAtMost = 1

@@ -96,10 +96,10 @@ record BulkPromises(History history, List<Violation> violations) {
     Stream<BulkRun> failedByOneItem() {
         return joinedRuns()
                 .filter(run -> members(run)
-                        .filter(member -> member.instructions().getLast() instanceof Instruction.Throw(int times)
-                                && times > 0)
-                        .anyMatch(member ->
-                                history.bulkRunsOf(member).getFirst().equals(run)));
+                        .filter(member ->
+                                member.instructions().getLast() instanceof Instruction.Throw(int times) && times > 0)
+                        .anyMatch(
+                                member -> history.bulkRunsOf(member).getFirst().equals(run)));
     }
 
     /** Returns the cancellations that were accepted after the start of a joined run of their task. */

@@ -67,7 +67,9 @@ record CommitPromises(History history, List<Violation> violations) {
 
     private void aSuccessHasAnAttempt(StoredTask task) {
         if (task.state() == TaskState.SUCCEEDED
-                && history.declaration(task).filter(declared -> !declared.isBulk()).isPresent()
+                && history.declaration(task)
+                        .filter(declared -> !declared.isBulk())
+                        .isPresent()
                 && history.attempt(task.id(), task.attempts()).isEmpty()) {
             violations.add(Violation.of(
                     "A task succeeds with its last attempt.",

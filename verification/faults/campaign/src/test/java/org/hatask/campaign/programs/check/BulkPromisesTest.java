@@ -31,8 +31,8 @@ class BulkPromisesTest {
             TASKS.stream().map(task -> task.program().id()).toList();
 
     private final List<BulkRun> runs = new ArrayList<>(List.of(new BulkRun(1, "n1", "tenant1", IDS)));
-    private final List<Rows.Written> rows =
-            new ArrayList<>(IDS.stream().map(id -> new Rows.Written(id, 0, "", 2)).toList());
+    private final List<Rows.Written> rows = new ArrayList<>(
+            IDS.stream().map(id -> new Rows.Written(id, 0, "", 2)).toList());
 
     @Test
     void aRunThatCommitsOnceBreaksNoPromise() {
@@ -55,7 +55,10 @@ class BulkPromisesTest {
     void aRunOfAnotherTenantIsFound() {
         runs.set(0, new BulkRun(1, "n1", "tenant2", IDS));
 
-        assertThat(brokenPromises(TaskState.SUCCEEDED)).singleElement().asString().contains("Tenants never");
+        assertThat(brokenPromises(TaskState.SUCCEEDED))
+                .singleElement()
+                .asString()
+                .contains("Tenants never");
     }
 
     @Test
