@@ -13,7 +13,7 @@ public final class ClientCheck {
 
     private ClientCheck() {}
 
-    /** @throws ConfigurationException for the first such property of a client */
+    /** Throws a {@link ConfigurationException} for the first such property of a client. */
     public static void check(HaProperties properties, ApplicationContext context) {
         if (!TaskImports.isClient(context)) {
             return;

@@ -29,6 +29,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
 
 /** Tests which declarations may have {@code bulk}. */
+@SuppressWarnings({"unused", "EffectivelyPrivate"}) // The factory reads the public methods by reflection.
 class BulkCheckTest {
 
     /** Has a default retry, which must not replace the retry of the task. */

@@ -37,6 +37,7 @@ import org.springframework.transaction.event.TransactionalEventListener;
 
 /** Tests which applications become clients, and which imports and implementations fail the startup. */
 @ExtendWith(OutputCaptureExtension.class)
+@SuppressWarnings("OverridingMethodInconsistentArgumentNamesChecker") // The tests are about such methods.
 class ImportStartupTest {
 
     private final ApplicationContextRunner node = new ApplicationContextRunner()

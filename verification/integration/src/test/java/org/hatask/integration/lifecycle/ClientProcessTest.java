@@ -64,7 +64,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @ExtendWith(OutputCaptureExtension.class)
 class ClientProcessTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(180);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** Longer than the interval at which a worker lets tasks expire, deletes tasks and ends schedules. */
     private static final Duration MAINTENANCE_ROUND = Duration.ofSeconds(7);

@@ -47,6 +47,7 @@ final class WaitReasons {
 
     private boolean isOverdue(TaskRecord attempt, Instant now) {
         return registry.find(attempt.task())
+                .filter(task -> !task.isImported()) // The worker may have a longer timeout than the interface.
                 .filter(task ->
                         attempt.startedAt().plus(task.stored().timeout()).isBefore(now))
                 .isPresent();

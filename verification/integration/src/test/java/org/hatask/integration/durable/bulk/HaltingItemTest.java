@@ -33,7 +33,7 @@ import org.springframework.transaction.annotation.Transactional;
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 class HaltingItemTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(180);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final int BAD_ITEM = 50;
     private static final int HALTED = 42;
 

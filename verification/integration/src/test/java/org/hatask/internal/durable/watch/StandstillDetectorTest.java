@@ -14,11 +14,13 @@ import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.Limit;
 import org.hatask.NodeLoss;
+import org.hatask.Retry;
 import org.hatask.TaskKey;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.dispatch.FakeHealthGate;
 import org.hatask.internal.durable.H2Stores;
@@ -256,6 +258,33 @@ class StandstillDetectorTest {
 
         assertThat(stalledAfter(90)).isEmpty();
         assertThat(stalledAfter(10)).containsExactly("a");
+    }
+
+    interface Exports {
+        @HaTask(name = "bean.export", delivery = Delivery.DURABLE, retry = @Retry, timeout = "1m")
+        void export();
+    }
+
+    @Test
+    void aClientDoesNotJudgeAnAttemptByTheTimeoutOfItsInterface() {
+        TaskRegistry imports =
+                new TaskRegistry(List.of(Tasks.ofBean(TaskDefinition.IMPORT_PREFIX + "x", Exports.class, "export")));
+        StandstillDetector ofClient = new StandstillDetector(
+                store,
+                imports,
+                cluster::view,
+                new Verdict(cluster::view, new FakeHealthGate(), System::nanoTime),
+                new ClusterLimits(store, imports, cluster::view, () -> {}));
+        submit("export", "x", "y", "a");
+        start("x", "n1");
+        start("y", "n2");
+
+        for (int minute = 0; minute < 5; minute++) {
+            now = now.plusSeconds(60);
+            ofClient.check(new StandstillDetector.Backlog(store.waiting(), Set.of(), Set.of()), worker);
+        }
+
+        assertThat(ofClient.standstill().tasks()).isEmpty();
     }
 
     @Test
