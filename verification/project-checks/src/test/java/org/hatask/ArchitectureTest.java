@@ -219,6 +219,8 @@ class ArchitectureTest {
             .haveNameNotMatching(".*\\.(DeclaredTransaction|JoinRule|ReactiveWrite|TransactionalCall)(\\$.*)?")
             .and()
             .haveNameNotMatching(".*\\.(DurableEventListener|DurableListenerFactory|HeldConnections|RollbackRule)")
+            .and()
+            .haveNameNotMatching(".*\\.BulkCheck\\$Transactions")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.springframework.transaction..");

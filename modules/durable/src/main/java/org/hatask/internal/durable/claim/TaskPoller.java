@@ -414,7 +414,7 @@ final class TaskPoller {
         ClaimedTask claimed =
                 new ClaimedTask(worker, task, record, nanoTime.getAsLong(), request.rank(record), ofTask, joinKey);
         if (request.inAdvance() && ofTask.stream().anyMatch(LimitUsage::allowsWait)) {
-            claimed.requireStartSoon();
+            claimed.requireStartWithin(LimitUsage.MAX_WAIT);
         }
         return claimed;
     }

@@ -14,7 +14,6 @@ import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.context.LogContext;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.durable.flow.LimitUsage;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.transaction.Claim;
 import org.hatask.internal.execute.RerunError;
@@ -74,7 +73,7 @@ public final class ClaimedTask implements Claim {
     private volatile @Nullable LogContext logContext;
     private volatile long startNanos;
     private volatile long endNanos;
-    private volatile boolean mustStartSoon;
+    private volatile long maxWaitNanos = Long.MAX_VALUE;
     private volatile boolean outOfMemory;
     private volatile boolean recordsState;
     private volatile boolean committedBeforeResult;
@@ -196,13 +195,13 @@ public final class ClaimedTask implements Claim {
     }
 
     /** Records that the task was claimed in advance under a rate. After a late start, the next starts of its key would be too close. */
-    public void requireStartSoon() {
-        mustStartSoon = true;
+    public void requireStartWithin(Duration maxWait) {
+        maxWaitNanos = maxWait.toNanos();
     }
 
     /** Returns whether the task has got its slot too late for its rate, and must be released. */
     boolean isTooLate() {
-        return mustStartSoon && startNanos - claimedNanos > LimitUsage.MAX_WAIT.toNanos();
+        return startNanos - claimedNanos > maxWaitNanos;
     }
 
     /** Returns when the task got its slot. */
