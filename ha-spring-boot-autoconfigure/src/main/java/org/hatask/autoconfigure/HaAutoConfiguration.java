@@ -280,7 +280,7 @@ public class HaAutoConfiguration {
 
     private static WorkerSettings workerSettings(
             HaProperties properties, TaskExecutor executor, TaskRegistry tasks, BeanFactory beans) {
-        int storedTaskCount = tasks.storedNames().size();
+        int storedTaskCount = tasks.executable().storedNames().size();
         int slots = DurableSlots.choose(properties.durable().slots(), executor.busyThreshold(), storedTaskCount, beans);
         return properties.durable().settings(slots, properties.coordination().sessionTimeout());
     }

@@ -36,7 +36,7 @@ public final class DurableSlots {
      *
      * @param configured the value of the property, or null
      * @param threads the most slots that a task name gets by default
-     * @param taskNames the number of durable and scheduled tasks in this application
+     * @param taskNames the number of durable and scheduled tasks that this application executes
      */
     public static int choose(@Nullable Integer configured, int threads, int taskNames, BeanFactory beans) {
         PoolSize pool = POOL_METADATA_PRESENT ? PoolInspector.find(beans) : null;
@@ -53,7 +53,7 @@ public final class DurableSlots {
                     maxRunningTasks,
                     slots,
                     pool.size());
-        } else if (pool != null && configured == null && slots < threads) {
+        } else if (pool != null && configured == null && slots < threads && taskNames > 0) {
             log.info(
                     "For each task name, this node runs up to {} durable tasks at a time, to leave free connections "
                             + "in the application's database connection pool ({}). To run more of a task that holds no connection, set @HaTask(slots)",

@@ -75,7 +75,7 @@ public record MemberReporter(Supplier<TaskRegistry> registry, LinkTransport tran
                 node.state().name(),
                 view.commands().drained().get(node.id()),
                 health(node, findings),
-                node.masterEligible(),
+                node.masterEligible() && !node.isClient(),
                 node.acceptsTasks(),
                 node.isClient(),
                 node.links(),
