@@ -28,6 +28,16 @@ export function empty(...content) {
   return h('p', { class: 'empty', 'data-key': 'empty' }, content);
 }
 
+/** Stands in for a list that could not be read. The subject has its verb: "The members are". */
+export function notKnown(subject) {
+  return empty(`${subject} not known at present.`);
+}
+
+/** Stands in for a list of the task store, if this node never reads that store. */
+export function withoutStore(subject) {
+  return empty(`This node cannot show stored ${subject}, because it has no task store or no durable tasks.`);
+}
+
 /** Renders a table. A column whose name starts with # holds figures, and a column that is false is omitted. */
 export function table(caption, columns, rows) {
   return h(
