@@ -24,8 +24,9 @@ import java.lang.annotation.Target;
  * {@linkplain #delivery() durable} task is stored first. With {@code @Scheduled}, a job runs once in the cluster, not
  * once per node. Durable tasks and scheduled runs are <em>stored tasks</em>.
  *
- * <p>If a task's future is cancelled, {@code join()} and {@code get()} throw a new {@code CancellationException} with the
- * message "join" or "get". Its cause is the original exception, which gives the reason.
+ * <p>If a task's future is cancelled, or fails with a {@code CancellationException}, {@code join()} and {@code get()}
+ * throw a new {@code CancellationException} with the message "join" or "get". Its cause is the original exception, which
+ * gives the reason.
  *
  * <p>Durations need a unit, as in {@code 500ms}, {@code 30s} or {@code 2h}. Strings may contain <code>${...}</code>
  * placeholders. Properties such as {@code ha.tasks[pricing.price].timeout=5s} override every attribute except
@@ -48,6 +49,16 @@ import java.lang.annotation.Target;
  *   <li>A {@code balance} or {@code misfire} without effect is accepted on a type, but not in a method's own or
  *       composed annotation. The attributes {@code priority}, {@code limit}, {@code onFailure} and {@code retention}
  *       are refused wherever they do not apply, even if a type or a property sets them.
+ * </ul>
+ *
+ * <p>A task may call itself on {@code this}. It may also call a task that needs no other role, group or label than its
+ * own, in the following two cases. Such a call ignores the retry, the timeout, the slots, the {@link TaskKey} and the
+ * limit of the called task.
+ *
+ * <ul>
+ *   <li>The other task is direct, and has no {@link TaskKey}, no limit and no other {@link #then()}.
+ *   <li>The other task is an overload. A durable overload needs a durable or scheduled caller with the same
+ *       {@link #then()}.
  * </ul>
  *
  * <p>A child context, such as that of a second {@code DispatcherServlet}, does not start if one of its beans has a
@@ -151,6 +162,19 @@ public @interface HaTask {
      * &#64;HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
      * </pre>
      *
+     * <p>An exception during a shutdown counts as an interruption too. It stays a failure in these cases:
+     *
+     * <ul>
+     *   <li>The task has {@link NodeLoss#FAIL}, or {@link Retry#noRetryFor()} names the exception.
+     *   <li>Authorization or validation has rejected the task.
+     *   <li>The exception is an {@code OutOfMemoryError}, or is caused by one.
+     *   <li>The task has stored a step, and the exception comes from code outside the steps, which may have undone that
+     *       step.
+     * </ul>
+     *
+     * <p>Even then, a {@code RejectedExecutionException}, {@code CancellationException},
+     * {@link NoNodeAvailableException} or {@link NoMasterException} is an interruption, also as a cause.
+     *
      * <p>See "When a durable task fails".
      */
     NodeLoss onNodeLoss() default NodeLoss.RERUN;
@@ -165,7 +189,11 @@ public @interface HaTask {
      * &#64;HaTask(timeout = "30s")
      * </pre>
      *
-     * <p>See "Calls" and "Long tasks".
+     * <p>A stored task passes its remaining time to the Spring transactions that it starts. Spring prefers that timeout
+     * even to a shorter query timeout of a {@code JdbcTemplate}. For a shorter limit, use the timeout of
+     * {@code @Transactional}, or {@code setQueryTimeout} in a {@code PreparedStatementSetter}.
+     *
+     * <p>See "Calls" and "Long-running tasks".
      */
     String timeout() default "";
 
@@ -281,6 +309,12 @@ public @interface HaTask {
      *
      * <ul>
      *   <li>{@link #timeout()}, {@link #slots()} and the method's other annotations apply to the run and its joined list.
+     *   <li>Only tasks with the same priority, number of the attempt and registered values join, also in the test kit.
+     *       A run takes no more tasks after about 2 MB of arguments.
+     *   <li>The tasks also run again alone if their run snoozes, times out or loses its node. The joined attempt raises
+     *       their {@link TaskContext#attempt()}. Cancelling one task interrupts the run, and the others start again alone.
+     *   <li>A run that ignores the interrupt at its timeout keeps its slot, and its locks on any database but that of
+     *       the task store.
      *   <li>The method runs with the registered values of its callers, such as a tenant, but without their users and
      *       their MDC.
      *   <li>{@link TaskContext#taskId()}, steps and checkpoints throw, also in a run of one task.
@@ -338,6 +372,9 @@ public @interface HaTask {
      * <pre>
      * &#64;HaTask(delivery = Delivery.DURABLE, onFailure = "alerts.failed")
      * </pre>
+     *
+     * <p>During a deployment, the node that stores a failure uses the handler that its own version declares, or else
+     * the handler that the submitting node declared. Either takes precedence over the default handler.
      *
      * <p>See "When a durable task fails".
      */

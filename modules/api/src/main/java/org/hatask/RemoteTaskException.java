@@ -10,6 +10,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An instance can also replace a cause or a suppressed exception of another exception. Its {@link #task()} is then empty, and
  * {@link #typeNames()} contains no superclasses.
+ *
+ * <p>An exception from a shared module outside the allowed packages keeps its class, but can lose fields. A durable task
+ * stores none of them. After a direct call, the exception keeps its JDK values and its enums, but a field with another
+ * class of that module is null. If a field declares an interface, such as {@code ErrorCode}, its enum must be in the
+ * package of that interface. The sending node of a direct call warns once about each lost field, if the exception's
+ * package starts like that of the application, as {@code com.acme.common} and {@code com.acme.shop} do.
  */
 public class RemoteTaskException extends TaskException {
 

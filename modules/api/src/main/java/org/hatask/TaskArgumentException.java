@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * <p>These values have their own rules:
  *
  * <ul>
+ *   <li>A constructor runs only for a record, for MyBatis-Plus's {@code Model}, and for the initial value of a new field.
+ *   <li>The only constant of a class without fields and with a private constructor stays the same object, such as
+ *       {@code JSONObject.NULL}.
+ *   <li>A {@code synchronizedList} arrives as a {@code Vector}.
  *   <li>Your subclass of a JDK collection or map gets its fields, and then its entries without a call of your
  *       {@code add} or {@code put}. It is refused if it would still drop or change an entry.
  *   <li>A wrapper of a sorted set or map, such as {@code unmodifiableSet}, keeps the comparator, and is refused if that
@@ -54,7 +58,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A direct call sends a primitive array of more than 32 numbers, and most strings of more than 1,024 characters, as
  * raw bytes, at any depth. Stored values, thrown exceptions and the results of scheduled tasks are always text. As
  * text, a {@code byte} takes 1.33 bytes, a {@code float} 5.33 and a {@code double} 10.67. A {@code short} takes 2 to 7
- * bytes, an {@code int} 2 to 12, and a {@code long} 2 to 21.
+ * bytes, an {@code int} 2 to 12, and a {@code long} 2 to 21. By default, about four million {@code int}s or two million
+ * {@code long}s fit into a direct call.
  */
 public class TaskArgumentException extends TaskException {
 

@@ -55,6 +55,7 @@ import org.jspecify.annotations.Nullable;
  * previous values back afterwards. If that code has no user and no value other than the MDC, a callback on HA Task's
  * threads gets those of the call instead. If your own thread cancels or completes the future, it runs the callbacks. A
  * {@link ScopedValue} that only this thread has is then bound to null in them, because a binding cannot be removed.
+ * These rules hold for the futures of direct and durable tasks, and for the stages that you derive from them.
  *
  * <p>A {@code Mono} takes the values and the trace from the thread that subscribes, and the user from the Reactor
  * context if there is one. If the subscriber has neither a value nor such a user, as after {@code subscribeOn}, the
