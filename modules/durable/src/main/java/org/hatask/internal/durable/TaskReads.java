@@ -98,6 +98,11 @@ public final class TaskReads {
         return new TaskLoader(access.store());
     }
 
+    /** Returns the ids of the failed scheduled runs among these tasks that no longer need an operator, because they are superseded. */
+    public Set<String> supersededRuns(List<TaskRecord> tasks) {
+        return mode.runtime().schedules.schedules().superseded(tasks);
+    }
+
     /** Returns the name of the user whose authority the task carries. The record must not be a summary. */
     public Optional<String> userOf(TaskRecord task) {
         return dependencies

@@ -5,15 +5,18 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.console.Shops.startShop;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.time.Period;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.hatask.HaSchedule;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
 import org.hatask.Timing;
+import org.hatask.integration.TaskOperator;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.internal.console.Shops.Printing;
 import org.hatask.support.Proof;
@@ -27,6 +30,8 @@ import org.springframework.scheduling.annotation.Scheduled;
 /** Tests the list of schedules, and the page of one schedule. */
 @Proof
 class ConsoleSchedulesTest extends DeskFixture {
+
+    private static final Timing RARELY = Timing.cron("0 0 2 29 2 MON", ZoneOffset.UTC);
 
     static class Sweeper {
 
@@ -46,8 +51,7 @@ class ConsoleSchedulesTest extends DeskFixture {
         startShop();
         try {
             HaSchedules schedules = nodes.bean("shop", HaSchedules.class);
-            Timing rarely = Timing.cron("0 0 2 29 2 MON", ZoneOffset.UTC);
-            IntStream.range(100, 155).forEach(i -> schedules.put("mail.send", "customer-" + i, rarely, "anna", 3));
+            IntStream.range(100, 155).forEach(i -> schedules.put("mail.send", "customer-" + i, RARELY, "anna", 3));
             schedules.runNow("mail.send", "customer-154", null);
             open("shop", "schedules");
 
@@ -70,6 +74,114 @@ class ConsoleSchedulesTest extends DeskFixture {
         } finally {
             nodes.stop("shop");
         }
+    }
+
+    @Test
+    void anExactIdIsFoundFirstAndAFilterListsThePausedSchedules() throws Exception {
+        startShop();
+        try {
+            HaSchedules schedules = nodes.bean("shop", HaSchedules.class);
+            IntStream.rangeClosed(1, 300).forEach(i -> schedules.put("mail.send", "" + i, RARELY, "anna", 5));
+            schedules.pause("mail.send", "299");
+            open("shop");
+
+            search("8");
+            browser.awaitText("#by-schedule", "mail.send, 108");
+            assertThat(browser.text("#by-schedule .chips a")).isEqualTo("mail.send, 8");
+            browser.click("#by-schedule .head a");
+            browser.awaitTrue("document.querySelector('#schedules tbody th a')?.textContent === 'mail.send, 8'");
+
+            browser.goTo("#/schedules");
+            browser.click("[data-key=chip-Paused][href='#/schedules?state=paused']");
+            browser.awaitTrue("document.querySelectorAll('#schedules tbody tr').length === 1");
+            browser.awaitText("#schedules", "mail.send, 299", "PAUSED");
+        } finally {
+            nodes.stop("shop");
+        }
+    }
+
+    @Test
+    void resumeNamesTheMissedTimesAndOffersToSkipThem() throws Exception {
+        startShop();
+        try {
+            HaSchedules schedules = nodes.bean("shop", HaSchedules.class);
+            TaskOperator operator = new TaskOperator(nodes.node("shop"));
+            Timing missed = Timing.fixedRate(Duration.ofDays(30))
+                    .startingAt(Instant.now().minus(Duration.ofHours(1)));
+            for (String id : List.of("runs", "skips", "waits")) {
+                schedules.put("mail.send", id, RARELY, "anna", 5);
+                schedules.pause("mail.send", id);
+                schedules.put("mail.send", id, missed, "anna", 5);
+                operator.command("schedules", "change", "task=mail.send", "id=" + id, "cron=0 0 2 29 2 MON");
+            }
+            schedules.runNow("mail.send", "skips", null);
+            await().until(() -> schedule(schedules, "skips").totals().runs() == 1);
+            open("shop", "schedules");
+            browser.awaitText("#schedules", "1 time missed", "SUCCEEDED");
+
+            browser.click(button("Resume mail.send, skips"));
+            browser.awaitText("#confirm", "has missed 1 time", "One run starts at once", "Skip the missed times");
+            judge("resume-missed");
+            browser.click("#confirm [name=skipMissed]");
+            browser.click("#confirm-yes");
+            browser.awaitText("#notice", "The missed time", "is skipped");
+            assertThat(schedule(schedules, "skips").dueAt()).isAfter(Instant.now());
+            assertThat(schedule(schedules, "skips").totals().runs()).isOne();
+
+            confirm(button("Resume mail.send, runs"));
+            browser.awaitText("#notice", "gets a run");
+            await().until(() -> schedule(schedules, "runs").totals().runs() == 1);
+
+            operator.command("durable", "pause", "task=mail.send");
+            confirm(button("Skip missed times: the missed times of mail.send, waits"));
+            assertThat(schedule(schedules, "waits").dueAt()).isAfter(Instant.now());
+            assertThat(operator.tryCommand("schedules", "resume", "task=mail.send", "id=runs", "skipMissed=yes")
+                            .status())
+                    .isEqualTo(400);
+        } finally {
+            nodes.stop("shop");
+        }
+    }
+
+    @Test
+    void earlierFailuresAreSupersededAndTheRecentRunsHaveLinks() throws Exception {
+        startShop();
+        try {
+            HaSchedules schedules = nodes.bean("shop", HaSchedules.class);
+            TaskOperator operator = new TaskOperator(nodes.node("shop"));
+            schedules.put("mail.send", "anna", RARELY, "anna", 3);
+            for (int run = 1; run <= 8; run++) {
+                schedules.runNow("mail.send", "anna", null);
+                int failed = run;
+                await().until(() -> schedule(schedules, "anna").totals().failed() == failed);
+            }
+            await().untilAsserted(() -> assertThat(
+                            operator.read("durable", "state=FAILED").findValuesAsText("superseded"))
+                    .filteredOn("true"::equals)
+                    .hasSize(7));
+            open("shop");
+
+            browser.goTo("#/tasks?task=mail.send&state=FAILED");
+            browser.awaitText("#errors", "7 superseded");
+            browser.awaitText("#durable", "superseded");
+            assertThat(browser.text("#errors tbody") + browser.text("#durable tbody"))
+                    .doesNotContain("dismissed");
+
+            browser.goTo("#/schedules/schedule?task=mail.send&id=anna");
+            confirm(button("Dismiss mail.send, anna"));
+            browser.awaitText("#runs tbody tr:first-child", "dismissed");
+            browser.awaitText("#runs tbody tr:nth-child(8)", "superseded", "the mailbox for order 3 is full");
+            judge("recent-runs");
+            browser.click("#runs tbody tr:nth-child(8) a");
+            browser.awaitText("#stack-trace", "the mailbox for order 3 is full");
+            browser.awaitText("#details", "superseded");
+        } finally {
+            nodes.stop("shop");
+        }
+    }
+
+    private static HaSchedule schedule(HaSchedules schedules, String id) {
+        return schedules.find("mail.send", id).orElseThrow();
     }
 
     @Test

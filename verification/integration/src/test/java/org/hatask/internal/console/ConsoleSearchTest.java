@@ -12,8 +12,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.hatask.HaCluster;
 import org.hatask.HaTasks;
 import org.hatask.TaskState;
+import org.hatask.internal.cluster.Partition;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +61,32 @@ class ConsoleSearchTest extends ConsoleFixture {
             browser.awaitText("#durable", "No task matches.");
         } finally {
             nodes.stop("shop");
+        }
+    }
+
+    @Test
+    void aKeyIsFoundWithItsPartitionAndTheMasterOfThatPartition() throws Exception {
+        nodes.startAll("n1", "n2");
+        try {
+            List<String> keys = List.of("ACC-1", "ACC-2", "a&b #1/ü");
+            open("n2");
+            for (String key : keys) {
+                search(key);
+                String partition = Partition.of("accounts", 12, key).toString();
+                browser.awaitTrue("document.querySelector('#by-partition a')?.textContent === '" + partition + "'");
+                await().untilAsserted(() -> assertThat(Stream.of("n1", "n2")
+                                .filter(id -> nodes.bean(id, HaCluster.class).isMaster("accounts", key)))
+                        .containsExactly(browser.text("#by-partition [data-label=Master] div")));
+            }
+            assertThat(browser.text("#view")).doesNotContain("Nothing matches", "imports");
+            judge("key-partition");
+
+            browser.click("#by-partition a");
+            browser.awaitText(
+                    "#partitions", Partition.of("accounts", 12, keys.getLast()).toString());
+        } finally {
+            nodes.stop("n2");
+            nodes.stop("n1");
         }
     }
 

@@ -55,7 +55,7 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
                             "after",
                             "atMost",
                             "why"),
-            "schedules", List.of("action", "task", "id", "cron", "zone", "scheduledTime", "why"),
+            "schedules", List.of("action", "task", "id", "cron", "zone", "scheduledTime", "skipMissed", "why"),
             "batches", List.of("action", "id", "why"),
             "limits", List.of("action", "name", "concurrency", "rate", "why"));
 

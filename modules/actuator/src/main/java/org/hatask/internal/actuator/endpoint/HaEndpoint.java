@@ -5,8 +5,11 @@ import static org.hatask.internal.actuator.stored.StoreRequests.respond;
 import java.security.Principal;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import org.hatask.internal.actuator.report.ClusterStatistics;
 import org.hatask.internal.actuator.report.HaReport;
 import org.hatask.internal.actuator.stored.BatchOperations;
@@ -18,9 +21,11 @@ import org.hatask.internal.actuator.stored.ScheduleOperations;
 import org.hatask.internal.actuator.stored.StoreRequests;
 import org.hatask.internal.actuator.stored.TaskCountsCache;
 import org.hatask.internal.actuator.stored.TaskValues;
+import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.SectionCommand;
 import org.hatask.internal.context.UserContext;
 import org.hatask.internal.durable.DurableTasks;
@@ -54,6 +59,7 @@ public class HaEndpoint {
     private static final Duration PROBE_WAIT = Duration.ofSeconds(5);
 
     private final HaReporter reporter;
+    private final ClusterState cluster;
     private final CommandHandler commandHandler;
     private final GroupCommandHandler groups;
     private final CommandRecorder recorder;
@@ -75,6 +81,7 @@ public class HaEndpoint {
             boolean isEncrypted,
             boolean showsValues) {
         this.reporter = reporter;
+        this.cluster = cluster.state();
         this.commandHandler = cluster.commands();
         this.groups = cluster.groupCommands();
         this.recorder = new CommandRecorder(commandHandler, cluster.state(), isEncrypted);
@@ -98,6 +105,7 @@ public class HaEndpoint {
      * the store. The optional parameters apply only to these sections; see {@link FilterParameters}.
      *
      * @param path the section, or a section and the subject of a {@link #detail}. {@link CommandParameterCheck} says why it is an array
+     * @param key selects tasks. In the section {@code groups}, asks for the partitions of this key
      * @param id selects one durable task
      * @param action the command whose tasks the section {@code matches} counts
      * @param after the value {@code next} of the previous page
@@ -140,8 +148,21 @@ public class HaEndpoint {
             case "schedules" -> schedules.list(task, state, search, after, limit);
             case "batches" -> batches.overview(state, children, after, limit);
             case "limits" -> limits.overview();
+            case "groups" -> key == null ? reportSection("groups") : Map.of("partitions", partitionsOf(key));
             default -> reportSection(path[0]);
         });
+    }
+
+    /** Returns the partition of a key by the name of each group that has several. */
+    private Map<String, HaReport.PartitionInfo> partitionsOf(String key) {
+        Map<String, HaReport.PartitionInfo> byGroup = new TreeMap<>();
+        for (String group : cluster.view().assignment().groups().keySet()) {
+            List<HaReport.PartitionInfo> all = reporter.partitions(group);
+            if (all != null && all.size() > 1) {
+                byGroup.put(group, all.get(Partition.of(group, all.size(), key).number()));
+            }
+        }
+        return byGroup;
     }
 
     /** The sections {@code cluster} and {@code topology}. */
@@ -152,7 +173,8 @@ public class HaEndpoint {
         if (section.equals("status")) {
             return status(reporter.statusWithComponents());
         }
-        boolean needsStatistics = section.equals("members") || section.equals("tasks") || section.equals("components");
+        boolean needsStatistics =
+                Set.of("members", "tasks", "components", "events").contains(section);
         HaReport report = needsStatistics ? reporter.report() : reporter.report(ClusterStatistics.NONE);
         return switch (section) {
             case "cluster", "topology" -> new ClusterSection(report.cluster(), report.topology());
@@ -298,6 +320,7 @@ public class HaEndpoint {
      * @param atMost ends a command for many tasks after this number of changes
      * @param cron the new expression for {@code change}, evaluated in {@code zone}
      * @param scheduledTime the past time for which to {@code run} a schedule, such as {@code 2026-03-01T02:00:00Z}
+     * @param skipMissed {@code true} to {@code resume} a schedule without a run for the times that have passed during its pause
      * @param name the name of a limit
      * @param concurrency the new concurrency of the limit
      * @param rate the new rate of the limit, such as {@code 100/1m}
@@ -320,6 +343,7 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String cron,
             @org.springframework.lang.Nullable String zone,
             @org.springframework.lang.Nullable String scheduledTime,
+            @org.springframework.lang.Nullable String skipMissed,
             @org.springframework.lang.Nullable String name,
             @org.springframework.lang.Nullable String concurrency,
             @org.springframework.lang.Nullable String rate,
@@ -337,6 +361,7 @@ public class HaEndpoint {
         parameters.put("cron", cron);
         parameters.put("zone", zone);
         parameters.put("scheduledTime", scheduledTime);
+        parameters.put("skipMissed", skipMissed);
         parameters.put("name", name);
         parameters.put("concurrency", concurrency);
         parameters.put("rate", rate);
@@ -344,7 +369,7 @@ public class HaEndpoint {
         SectionCommand command = recorder.received(nameOf(caller), why, section, action, parameters);
         return respond(() -> recorder.run(command, () -> switch (section) {
             case "durable" -> taskCommands.command(action, id, filter, atMost);
-            case "schedules" -> schedules.command(action, task, id, cron, zone, scheduledTime);
+            case "schedules" -> schedules.command(action, task, id, cron, zone, scheduledTime, skipMissed);
             case "batches" -> batches.command(action, id);
             case "limits" -> limits.command(action, name, concurrency, rate);
             default -> throw new StoreRequests.RequestException(404, "This section has no commands.");

@@ -17,16 +17,19 @@ import java.time.ZonedDateTime;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.hatask.BatchStatus;
 import org.hatask.HaSchedule;
 import org.hatask.Timing;
 import org.hatask.internal.actuator.stored.StoreRequests.RequestException;
 import org.hatask.internal.definition.CronTimes;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.schedule.MissedTimes;
 import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.ScheduleQuery;
 import org.hatask.internal.durable.schedule.Schedules;
@@ -47,12 +50,14 @@ public record ScheduleOperations(TaskManager manager) {
      * @param defaultZone the time zone of the cron expressions that have none
      * @param batches the stored batches by the index of their run in {@link HaSchedule#recentRuns}; omitted if empty
      * @param startsBatch whether each successful run starts a batch
+     * @param missedTimes the times that have passed during the current pause; omitted if there are none
      */
     public record ScheduleReport(
             @JsonUnwrapped HaSchedule schedule,
             ZoneId defaultZone,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<Integer, BatchStatus> batches,
-            boolean startsBatch) {}
+            boolean startsBatch,
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable MissedTimes missedTimes) {}
 
     /**
      * One page of schedules.
@@ -71,11 +76,13 @@ public record ScheduleOperations(TaskManager manager) {
      *
      * @param record the task of the latest run that has started; null if there is none, or after its retention
      * @param failedTaskId the task to retry for the failure of the schedule, or null
+     * @param recentTasks the stored tasks by the index of their run in {@link HaSchedule#recentRuns}
      */
     public record ScheduleDetail(
             ScheduleReport schedule,
             @Nullable DurableTaskDetail record,
-            @Nullable String failedTaskId) {}
+            @Nullable String failedTaskId,
+            Map<Integer, DurableTaskInfo> recentTasks) {}
 
     /**
      * The response to an operator command.
@@ -91,12 +98,16 @@ public record ScheduleOperations(TaskManager manager) {
             @Nullable String search,
             @Nullable String after,
             @Nullable String limit) {
-        if (state != null && !state.equalsIgnoreCase("failed")) {
-            throw invalid("'state' must be failed.");
-        }
+        ScheduleQuery.Filter filter =
+                switch (state == null ? null : state.toLowerCase(Locale.ROOT)) {
+                    case null -> ScheduleQuery.Filter.ALL;
+                    case "failed" -> ScheduleQuery.Filter.FAILED;
+                    case "paused" -> ScheduleQuery.Filter.PAUSED;
+                    default -> throw invalid("'state' must be failed or paused.");
+                };
         ScheduleQuery query = new ScheduleQuery(
                 search == null ? "" : search,
-                state != null,
+                filter,
                 after == null || after.isEmpty() ? null : parsePosition(after),
                 pageSize(limit));
         return read(manager, Arrays.asList("schedules", task, query), () -> {
@@ -135,16 +146,17 @@ public record ScheduleOperations(TaskManager manager) {
                         view.schedule(),
                         view.defaultZone(),
                         byIndex(view.recentRunIds(), batches),
-                        manager.batches().startsBatch(view.schedule().task())))
+                        manager.batches().startsBatch(view.schedule().task()),
+                        view.missedTimes().get()))
                 .toList();
     }
 
-    private static Map<Integer, BatchStatus> byIndex(List<String> runIds, Map<String, BatchStatus> byRunId) {
-        Map<Integer, BatchStatus> byIndex = new TreeMap<>();
+    private static <T> Map<Integer, T> byIndex(List<String> runIds, Map<String, T> byRunId) {
+        Map<Integer, T> byIndex = new TreeMap<>();
         for (int i = 0; i < runIds.size(); i++) {
-            BatchStatus batch = byRunId.get(runIds.get(i));
-            if (batch != null) {
-                byIndex.put(i, batch);
+            T value = byRunId.get(runIds.get(i));
+            if (value != null) {
+                byIndex.put(i, value);
             }
         }
         return byIndex;
@@ -157,6 +169,11 @@ public record ScheduleOperations(TaskManager manager) {
                 .orElse(null);
     }
 
+    private Map<Integer, DurableTaskInfo> recentTasks(Schedules.ScheduleView view) {
+        List<DurableTaskInfo> tasks = DurableTaskInfo.listOf(manager.schedules().recentRuns(view), manager.reads(), false);
+        return byIndex(view.recentRunIds(), tasks.stream().collect(Collectors.toMap(DurableTaskInfo::id, task -> task)));
+    }
+
     /** Returns a {@link ScheduleDetail}, or null if the schedule does not exist. */
     public @Nullable Object detail(String task, @Nullable String id) {
         return read(
@@ -164,8 +181,8 @@ public record ScheduleOperations(TaskManager manager) {
                 Arrays.asList("schedule", task, id),
                 () -> manager.schedules()
                         .view(task, id == null ? "" : id)
-                        .map(view ->
-                                new ScheduleDetail(reports(List.of(view)).get(0), lastRun(view), view.failedRunId()))
+                        .map(view -> new ScheduleDetail(
+                                reports(List.of(view)).get(0), lastRun(view), view.failedRunId(), recentTasks(view)))
                         .orElse(null));
     }
 
@@ -175,22 +192,27 @@ public record ScheduleOperations(TaskManager manager) {
             @Nullable String scheduleId,
             @Nullable String cron,
             @Nullable String zone,
-            @Nullable String time) {
+            @Nullable String time,
+            @Nullable String skipMissed) {
         if (task == null || task.isBlank()) {
             throw invalid("'task' must be the name of the scheduled task.");
         }
         String verb = StoreRequests.verb(action);
         String id = scheduleId == null ? "" : scheduleId;
+        if (skipMissed != null && !(verb.equals("resume") && List.of("true", "false").contains(skipMissed))) {
+            throw invalid("'skipMissed' must be true or false, and belongs to the action resume.");
+        }
         // Handled before the check that the manager runs stored tasks, because a scheduled run can also fail without a
         // task store.
-        if (verb.equals("dismiss") && id.isEmpty()) {
+        if (verb.equals("dismiss") && id.isEmpty() && manager.isRunning()) {
             int dismissed = manager.commands().dismissSchedules(task);
             return new DurableTaskCommands.ChunkResponse("Dismissed: " + dismissed + ".", dismissed, 0, null, null);
         }
         requireRunning(manager);
         Schedules schedules = manager.schedules();
         return switch (verb) {
-            case "pause", "resume" -> pauseOrResume(verb, task, id);
+            case "pause" -> pausedOrResumed(verb, schedules.pause(task, id, true), "");
+            case "resume" -> resume(task, id, Boolean.parseBoolean(skipMissed));
             case "run" -> run(task, id, time);
             case "cancel" ->
                 done(
@@ -209,17 +231,36 @@ public record ScheduleOperations(TaskManager manager) {
         };
     }
 
-    private ScheduleResponse pauseOrResume(String verb, String task, String id) {
-        HaSchedule schedule = manager.schedules()
-                .pause(task, id, verb.equals("pause"))
-                .orElseThrow(() -> new RequestException(
-                        404,
-                        "There is no such schedule. To " + verb
-                                + " a whole task name, send the command to the section durable."));
-        String others = manager.reads().paused().contains(task)
+    private ScheduleResponse resume(String task, String id, boolean skipsMissed) {
+        Schedules schedules = manager.schedules();
+        String missed = schedules
+                .view(task, id)
+                .map(view -> view.missedTimes().get())
+                .map(times -> describe(times, skipsMissed ? 0 : times.runs()))
+                .orElse("");
+        return pausedOrResumed(
+                "resume",
+                skipsMissed ? schedules.resumeWithoutMissedTimes(task, id) : schedules.pause(task, id, false),
+                missed);
+    }
+
+    private static String describe(MissedTimes missed, int runs) {
+        Instant first = missed.first().getFirst();
+        if (missed.count() == 1) {
+            return "The missed time " + first + (runs == 0 ? " is skipped. " : " gets a run. ");
+        }
+        return "The " + (missed.hasMore() ? "more than " : "") + missed.count() + " missed times since " + first
+                + (runs == 0 ? " are skipped. " : runs == 1 ? " get one run. " : " get a run each. ");
+    }
+
+    private ScheduleResponse pausedOrResumed(String verb, Optional<HaSchedule> changed, String missed) {
+        HaSchedule schedule = changed.orElseThrow(() -> new RequestException(
+                404,
+                "There is no such schedule. To " + verb + " a whole task name, send the command to the section durable."));
+        String others = manager.reads().paused().contains(schedule.task())
                 ? "The whole task name is paused until you resume it in the section durable."
                 : "The task's other schedules are unchanged.";
-        return new ScheduleResponse("This schedule is " + verb + "d. " + others, schedule);
+        return new ScheduleResponse("This schedule is " + verb + "d. " + missed + others, schedule);
     }
 
     private static Timing timing(@Nullable String cron, @Nullable String zone) {

@@ -1,6 +1,6 @@
 // The views of all schedules and of one schedule.
 
-import { read } from './console.actuator.js';
+import { read, readSubject } from './console.actuator.js';
 import { actionCell, command, commandsColumn } from './console.commands.js';
 import { h, s } from './console.dom.js';
 import {
@@ -11,6 +11,7 @@ import {
   facts,
   failed,
   figure,
+  folded,
   link,
   longCell,
   pages,
@@ -20,35 +21,41 @@ import {
   table,
   toneOf,
   unknown,
+  withoutStore,
 } from './console.parts.js';
-import { batchUrl, failuresUrl, scheduleUrl, url } from './console.route.js';
+import { batchUrl, failuresUrl, scheduleUrl, taskUrl, url } from './console.route.js';
 import { attempts, failure } from './console.task.js';
 import { calendarPeriod, duration, fullMoment, isoMillis, moment, number, plural, since } from './console.text.js';
 
 const PAGE = 50;
 const RUNS = 20;
+const FILTERS = [
+  ['All', undefined],
+  ['Failed', 'failed'],
+  ['Paused', 'paused'],
+];
 /** The marks below the bars of a strip, so that an outcome does not depend on color. */
 const MARKS = { ok: '✓', bad: '✕', warn: '!', quiet: '–', info: '…', unknown: '?' };
 
 export const schedulesView = {
   title: () => 'Schedules',
   load: ({ task, state, q, after }) => read('/schedules', { task, state, search: q, after, limit: PAGE }),
-  render: ({ data, params, now }) => data !== undefined && list(data ?? { schedules: [] }, params, now),
+  render: ({ data, params, now }) => (data === null ? withoutStore('schedules') : data && list(data, params, now)),
 };
 
 export const scheduleView = {
   title: nameOf,
   parent: () => ({ href: url('schedules'), text: 'Schedules' }),
   async load({ task: name, id }) {
-    const detail = await read(`/schedules/${encodeURIComponent(name)}`, { id });
+    const detail = await readSubject(`/schedules/${encodeURIComponent(name)}`, { id });
     const isNamePaused = detail?.schedule.paused && (await read('/schedules', { limit: 1 })).pausedTasks.includes(name);
     return detail && { ...detail, isNamePaused };
   },
-  tools: ({ data, params }) =>
+  tools: ({ data, params, now }) =>
     data && isDropped(data.schedule)
       ? Boolean(data.schedule.failedAt) && dismissCommand(data.schedule)
       : data
-        ? [retryCommand(data), mainCommands(data.schedule, data.isNamePaused), furtherCommands(data.schedule)]
+        ? [retryCommand(data), mainCommands(data.schedule, data.isNamePaused, now), furtherCommands(data.schedule)]
         : data === null && !params.id && dismissCommand({ task: params.task }),
   render({ data, params, now }) {
     if (data === null) {
@@ -61,7 +68,8 @@ export const scheduleView = {
     return (
       data && [
         details(data, now),
-        runs(data.schedule, now),
+        durations(data.schedule, now),
+        runs(data, now),
         data.record && failure(data.record),
         data.record && attempts(data.record, now),
       ]
@@ -100,13 +108,17 @@ function list({ schedules, pausedTasks, next: nextPage }, { task: name, state, q
         schedule.recentRuns.length > 0 ? strip(runsOf(schedule, now), now, 11, 24) : unknown(),
         schedule.last?.error && h('small', { class: 'failed' }, schedule.last.error),
       ),
-      actionCell(isDropped(schedule) ? [] : mainCommands(schedule, pausedTasks.includes(schedule.task))),
+      actionCell(isDropped(schedule) ? [] : mainCommands(schedule, pausedTasks.includes(schedule.task), now)),
     ),
   );
-  const filters = chips('Filter', [
-    { text: 'All', href: url('schedules', { task: name, q }), current: !state },
-    { text: 'Failed', href: url('schedules', { task: name, q, state: 'failed' }), current: Boolean(state) },
-  ]);
+  const filters = chips(
+    'Filter',
+    FILTERS.map(([text, wanted]) => ({
+      text,
+      href: url('schedules', { task: name, q, state: wanted }),
+      current: wanted === state?.toLowerCase(),
+    })),
+  );
   const none = after
     ? 'There are no further schedules.'
     : name || state || q
@@ -157,17 +169,47 @@ function outcomeOf({ state, failed: failures, cancelled, endedAt }) {
   return { tone: toneOf(state), outcome: state };
 }
 
-function runs(schedule, now) {
+function durations(schedule, now) {
   const recentRuns = runsOf(schedule, now);
   const longest = Math.max(...recentRuns.map(run => run.millis));
   return section(
     {
-      id: 'runs',
-      title: 'Recent runs',
+      id: 'durations',
+      title: 'Durations',
       half: true,
       note: recentRuns.length > 0 && `The oldest first. The highest bar is ${duration(longest)}`,
     },
     recentRuns.length === 0 ? empty('No run has finished yet.') : strip(recentRuns, now, 28, 120),
+  );
+}
+
+/** Renders the recent runs, the newest first. A run has a link until its task is deleted. */
+function runs({ schedule, recentTasks }, now) {
+  const rows = runsOf(schedule, now).map((run, i) => {
+    const task = recentTasks[i];
+    const time = moment(run.scheduledTime, now);
+    // Each retry by an operator adds a run for the same task.
+    const isRetried = task?.attempts > run.attempts;
+    const isResolved = task?.state === 'FAILED' && !task.failedAt;
+    const resolution = isRetried ? 'retried' : isResolved && (task.superseded ? 'superseded' : 'dismissed');
+    return h(
+      'tr',
+      { 'data-key': `run-${run.startedAt}-${run.attempts}` },
+      rowHeader(task ? link(taskUrl(task.id), time) : [time, h('small', null, 'no longer stored')]),
+      cell('Outcome', badge(run.tone, run.outcome), resolution && h('small', null, resolution)),
+      cell('Started', moment(run.startedAt, now)),
+      cell('Node', run.node),
+      figure('Took', duration(run.millis)),
+      figure('Attempts', number(run.attempts)),
+      longCell('Message', run.error ? failed(run.error) : unknown()),
+    );
+  });
+  return (
+    rows.length > 0 &&
+    section(
+      { id: 'runs', title: 'Recent runs', note: 'The newest first' },
+      folded('Recent runs', ['Scheduled for', 'Outcome', 'Started', 'Node', '#Took', '#Attempts', 'Message'], rows),
+    )
   );
 }
 
@@ -248,13 +290,13 @@ function timing({ cron, rate, delay, period, first, start, end }, zone) {
   return repetition + origin + (start ? ` from ${fullMoment(start)}` : '') + (end ? ` until ${fullMoment(end)}` : '');
 }
 
-function next({ id, paused, ended, state, dueAt, batches = {} }, now) {
+function next({ id, paused, ended, state, dueAt, missedTimes, batches = {} }, now) {
   if (ended && state === 'PENDING' && !dueAt) {
     return [badge('quiet', 'ENDED'), !id && h('small', null, 'no running node declares it')];
   }
   const waits = Object.values(batches).some(batch => !batch.endedAt);
   return paused
-    ? badge('warn', 'PAUSED')
+    ? [badge('warn', 'PAUSED'), missedTimes && h('small', null, `${countOf(missedTimes)} missed`)]
     : state !== 'PENDING'
       ? stateBadge(state)
       : !dueAt
@@ -329,9 +371,7 @@ function retryCommand({ schedule, failedTaskId: id }) {
   );
 }
 
-/** If the whole name is paused, that pause must end first. */
-function mainCommands(schedule, isNamePaused) {
-  const scope = isNamePaused ? ` This applies to all schedules and durable tasks of the name ${schedule.task}.` : '';
+function mainCommands(schedule, isNamePaused, now) {
   return [
     // Runs do not overlap.
     schedule.state !== 'RUNNING' &&
@@ -343,11 +383,7 @@ function mainCommands(schedule, isNamePaused) {
         fields: [{ name: 'scheduledTime', label: 'For a past time, such as 2026-03-01T02:00:00Z (optional)' }],
       }),
     schedule.paused
-      ? scheduleCommand(isNamePaused ? { task: schedule.task } : schedule, {
-          verb: 'Resume',
-          path: isNamePaused ? '/durable' : '/schedules',
-          effect: `The schedule continues. Missed runs follow the misfire policy of the task.${scope}`,
-        })
+      ? resumeCommands(schedule, isNamePaused, now)
       : scheduleCommand(schedule, {
           verb: 'Pause',
           effect:
@@ -356,13 +392,66 @@ function mainCommands(schedule, isNamePaused) {
   ];
 }
 
+/** If the whole name is paused, that pause must end first, so skipping needs a command of its own. */
+function resumeCommands(schedule, isNamePaused, now) {
+  const { task, state, missedTimes: missed } = schedule;
+  const canSkip = missed?.runs > 0;
+  const start = state === 'PENDING' ? 'at once' : 'after the current run';
+  const catchUp = !missed
+    ? 'No time has been missed so far.'
+    : `${missedText(missed, now)} ${
+        missed.runs === 0
+          ? 'The misfire policy starts no late run.'
+          : missed.runs === 1
+            ? `One run starts ${start}, for ${moment(missed.first[0], now)}.`
+            : `Each of them gets a run, and the first starts ${start}.`
+      }`;
+  if (!isNamePaused) {
+    return scheduleCommand(schedule, {
+      verb: 'Resume',
+      effect: `The schedule continues. ${catchUp}`,
+      fields: canSkip ? [{ name: 'skipMissed', label: 'Skip the missed times', isCheckbox: true }] : [],
+    });
+  }
+  return [
+    scheduleCommand(
+      { task },
+      {
+        verb: 'Resume',
+        path: '/durable',
+        effect: `All schedules and durable tasks of the name ${task} continue, except schedules with a pause of their own.`,
+        detail: `When this schedule continues: ${catchUp}${canSkip ? ' To prevent that, use Skip missed times first.' : ''}`,
+      },
+    ),
+    canSkip &&
+      command({
+        verb: 'Skip',
+        label: 'Skip missed times',
+        action: 'resume',
+        subject: `the missed times of ${nameOf(schedule)}`,
+        path: '/schedules',
+        effect: `${missedText(missed, now)} No run makes up for that. The name stays paused, but a pause of only this schedule ends.`,
+        body: () => ({ task, id: schedule.id, skipMissed: 'true' }),
+      }),
+  ];
+}
+
+function missedText(missed, now) {
+  const times = missed.first.map(time => moment(time, now)).join('; ');
+  return `The schedule has missed ${countOf(missed)}: ${times}${missed.count > missed.first.length ? ' and later ones' : ''}.`;
+}
+
+function countOf({ count, hasMore }) {
+  return `${hasMore ? 'more than ' : ''}${plural(count, 'time', 'times')}`;
+}
+
 function furtherCommands(schedule) {
   const current = schedule.timings.find(({ cron }) => cron) ?? schedule.timings[0] ?? {};
   return [
     scheduleCommand(schedule, {
       verb: 'Change',
       effect:
-        'This cron expression overrides the declared timing in the whole cluster. A declared start and end still apply.',
+        'This cron expression overrides the declared timing in the whole cluster. A declared start and end still apply, and missed times stay due.',
       detail: `It replaces ${timings({ ...schedule, declared: null })}.`,
       fields: [
         { name: 'cron', label: 'Second, minute, hour, day, month, weekday', value: current.cron },

@@ -1,11 +1,25 @@
 // The view that shows which task or batch has the search text as its id or key, and which names, schedules, arguments and errors contain
-// the text. This view has no commands for all matches, because a text must not select the tasks of a command.
+// the text. The view also shows the partitions that the text has as a key.
+// This view has no commands for all matches, because a text must not select the tasks of a command.
 // The parameter task restricts the search for keys, texts and schedules to one name.
 
 import { read, readIfAllowed, showsDetails, showsValues } from './console.actuator.js';
+import { isConnected } from './console.commands.js';
 import { h } from './console.dom.js';
 import { groupMatches } from './console.groups.js';
-import { chips, empty, link, pages, section } from './console.parts.js';
+import {
+  badge,
+  cell,
+  chips,
+  empty,
+  folded,
+  link,
+  pages,
+  rowHeader,
+  section,
+  unknown,
+  withoutStore,
+} from './console.parts.js';
 import { batchUrl, url } from './console.route.js';
 import { scheduleChips } from './console.schedules.js';
 import { taskTable } from './console.task.js';
@@ -41,13 +55,14 @@ export const searchView = {
             q.length <= MAX_LENGTH &&
             showsValues &&
             (await readIfAllowed('/durable', { search: q, task, state, after, limit: PAGE })),
+          groups: q.length <= MAX_LENGTH && (await readIfAllowed('/groups', { key: q })),
           scheduled: await readIfAllowed('/schedules', { search: q, task, limit: PAGE }),
           batch: PATH_SEGMENT.test(q) && (await read(`/batches/${q}`)),
         },
   render: ({ report, params, data, now }) => data && results(report, params, data, now),
 };
 
-function results(report, params, { byId, byKey, byText, scheduled, batch }, now) {
+function results(report, params, { byId, byKey, byText, groups, scheduled, batch }, now) {
   const text = params.q ?? '';
   const names = [...new Set([...report.tasks.map(task => task.task), ...Object.keys(byId?.byTask ?? {})])]
     .filter(name => name.toLowerCase().includes(text.toLowerCase()))
@@ -88,16 +103,44 @@ function results(report, params, { byId, byKey, byText, scheduled, batch }, now)
     ? 'The arguments and errors of tasks were not searched. To search them, set ha.console.show-values=true.'
     : text.length > MAX_LENGTH &&
       `The arguments and errors of tasks were not searched, because the text has more than ${MAX_LENGTH} characters.`;
+  // Each text has a partition, so a partition is no sign that the operator has entered the right text.
+  const partitions = groups && keyPartitions(groups.partitions, report, now);
   return [
-    sections.length > 0
-      ? sections
-      : empty(
-          'Nothing matches. Enter a complete id, a complete key or idempotency key, or a part of a name or of the id of a schedule.',
+    sections,
+    partitions,
+    byId === null
+      ? withoutStore('tasks, batches and schedules')
+      : sections.length === 0 &&
+        empty(
+          `Nothing ${partitions ? 'else ' : ''}matches. Enter a complete id, a complete key or idempotency key, or a part of a name or of the id of a schedule.`,
         ),
     showsDetails
       ? notSearched && empty(notSearched)
       : empty('Keys, texts and schedules were not searched, because the details are hidden.'),
   ];
+}
+
+function keyPartitions(byGroup, report, now) {
+  const rows = Object.entries(byGroup).map(([name, { number, master, next, since }]) =>
+    h(
+      'tr',
+      { 'data-key': `group-${name}` },
+      rowHeader(link(url('nodes/group', { name, partition: String(number) }), `${name}/${number}`)),
+      isConnected(report)
+        ? [
+            cell('Master', master ?? badge('bad', 'NO MASTER'), next && ` → ${next}`),
+            cell('Since', master ? moment(since, now) : unknown()),
+          ]
+        : [cell('Master', unknown('not known at present')), cell('Since', unknown())],
+    ),
+  );
+  return (
+    rows.length > 0 &&
+    section(
+      { id: 'by-partition', title: 'Partitions of this key', note: 'A call with exactly this key goes to the master of its partition' },
+      folded('Partitions of this key', ['Partition', 'Master', 'Since'], rows),
+    )
+  );
 }
 
 function textMatches({ tasks, searched, next }, { q, task, state, after }, now) {

@@ -45,6 +45,13 @@ final class MissedRuns {
         return !startable.plus(THRESHOLD).isAfter(start);
     }
 
+    /** Never skips an interval, which is first due at startup: a slow startup would leave the application without a run for a whole interval. */
+    static Misfire policy(Timetable timetable, Misfire declared) {
+        boolean hasInterval =
+                timetable.timings().stream().anyMatch(timing -> timing.rate() != null || timing.delay() != null);
+        return declared == Misfire.SKIP && hasInterval ? Misfire.RUN_ONCE : declared;
+    }
+
     /**
      * Reports the next run of the timetable if it is missed, and returns whether to skip the run.
      *
@@ -60,11 +67,7 @@ final class MissedRuns {
         if (!isLate(startable, now)) {
             return false;
         }
-        // An interval is first due at startup,
-        // so a slow startup would leave the application without a run for a whole interval.
-        boolean hasInterval =
-                timetable.timings().stream().anyMatch(timing -> timing.rate() != null || timing.delay() != null);
-        Misfire misfire = declared == Misfire.SKIP && hasInterval ? Misfire.RUN_ONCE : declared;
+        Misfire misfire = policy(timetable, declared);
         int times = timetable.countPassedTimes(now);
         String start = misfire == Misfire.RUN_ONCE && times > 1
                 ? "The run starts now and also covers " + (times - 1) + " later scheduled times"

@@ -77,6 +77,12 @@ public record RunHistory(
         return new RunHistory(totals, others, failedRunId, busyUntil, lastRunFor);
     }
 
+    RunHistory withMissed(int times, Instant from) {
+        HaSchedule.Totals counted =
+                new ScheduleValue.TotalsValue(totals.runs(), totals.failed(), totals.missed() + times, from);
+        return new RunHistory(counted, recent, failedRunId, busyUntil, lastRunFor);
+    }
+
     RunHistory withFailedRun(@Nullable String runId) {
         return new RunHistory(totals, recent, runId, busyUntil, lastRunFor);
     }

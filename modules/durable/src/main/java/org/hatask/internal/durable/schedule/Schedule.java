@@ -279,6 +279,11 @@ public record Schedule(
         return misfire == Misfire.RUN_ALL;
     }
 
+    /** Returns whether another run or a removal would have resolved the failure of this run by now. */
+    boolean supersedes(String failedRunId) {
+        return !keepsFailures() && (isDeletable() || runIds().noneMatch(failedRunId::equals));
+    }
+
     /** Returns the failed run for the latest time, unless the success of the task resolves that failure. */
     private @Nullable String failureToReport(TaskRecord task, @Nullable TaskRecord earlier) {
         if (earlier != null
@@ -296,16 +301,16 @@ public record Schedule(
         int covered = misfire == Misfire.RUN_ALL ? 1 : timetable.countPassedTimes(start);
         Instant next = timetable.next();
         Instant due = next.equals(timetable.firstTime()) ? StoredTimes.later(next, history.busyUntil()) : next;
-        boolean countsAsRun = task.attempt() > 0 ? !isLate(task, due, start) : RunHistory.hasFailed(task);
+        boolean countsAsRun = task.attempt() > 0 ? !isLate(task.submittedAt(), due, start) : RunHistory.hasFailed(task);
         return countsAsRun ? Math.max(0, covered - 1) : covered;
     }
 
     /** Gives a run of {@link org.hatask.HaSchedules} that was stored on time half its period, because thousands may share the slots. */
-    boolean isLate(TaskRecord task, Instant startable, Instant start) {
+    boolean isLate(Instant storedAt, Instant startable, Instant start) {
         Duration wait = Duration.between(startable, start);
         return MissedRuns.isLate(startable, start)
                 && (identity.isDeclared()
-                        || task.submittedAt().isAfter(startable.plus(TIME_TO_STORE))
+                        || storedAt.isAfter(startable.plus(TIME_TO_STORE))
                         || wait.compareTo(Duration.ofHours(1)) > 0
                         || wait.multipliedBy(2).compareTo(timetable.period().orElse(Duration.ZERO)) > 0);
     }

@@ -62,6 +62,9 @@ public interface ScheduleStore {
     /** Finds a page of schedules with one read. Leaves out schedules with large arguments, which need {@link #find}. */
     List<Schedule> findPage(List<Schedule.Identity> identities);
 
+    /** Returns the summaries of a page of schedules, with one read. */
+    List<Schedule> summaries(List<Schedule.Identity> identities);
+
     /** Returns all rows with an empty id. */
     List<Schedule> declared();
 

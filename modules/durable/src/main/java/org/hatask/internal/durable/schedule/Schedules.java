@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -14,9 +16,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.HaSchedule;
 import org.hatask.HaTaskRejectedException;
+import org.hatask.Misfire;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
@@ -62,13 +66,15 @@ public final class Schedules {
      * @param recentRunIds the task for each index of {@link HaSchedule#recentRuns}
      * @param lastRunId the task of {@link HaSchedule#last}, or null
      * @param failedRunId the task of {@link HaSchedule#failedAt} if it can be retried now, or null
+     * @param missedTimes computes the times that have passed during the current pause; null if there are none
      */
     public record ScheduleView(
             HaSchedule schedule,
             ZoneId defaultZone,
             List<String> recentRunIds,
             @Nullable String lastRunId,
-            @Nullable String failedRunId) {}
+            @Nullable String failedRunId,
+            Supplier<@Nullable MissedTimes> missedTimes) {}
 
     /**
      * One page of schedules.
@@ -281,6 +287,44 @@ public final class Schedules {
                 .filter(run -> run.schedule() != null);
     }
 
+    /**
+     * Returns the ids of the failed runs among these tasks that another run or the removal of their schedule has superseded. The store
+     * does not record who has resolved a failure, so a run that an operator has dismissed also counts as superseded after the next run.
+     */
+    public Set<String> superseded(List<TaskRecord> candidates) {
+        Map<Schedule.Identity, List<String>> resolved = new HashMap<>();
+        for (TaskRecord run : candidates) {
+            if (run.schedule() != null && run.state() == TaskState.FAILED && run.failedAt() == null) {
+                Schedule.Identity identity =
+                        new Schedule.Identity(run.task(), run.schedule().scheduleId());
+                resolved.computeIfAbsent(identity, _ -> new ArrayList<>()).add(run.id());
+            }
+        }
+        Map<Schedule.Identity, Schedule> rows = Chunks.of(List.copyOf(resolved.keySet()), Scheduler.PAGE_SIZE).stream()
+                .flatMap(page -> store.summaries(page).stream())
+                .collect(Collectors.toMap(Schedule::identity, row -> row));
+        Set<String> superseded = new HashSet<>();
+        resolved.forEach((identity, ids) -> {
+            Schedule row = rows.get(identity);
+            ids.stream()
+                    .filter(id -> row != null ? row.supersedes(id) : !keepsFailures(identity.task()))
+                    .forEach(superseded::add);
+        });
+        return superseded;
+    }
+
+    private boolean keepsFailures(String task) {
+        return node.registry()
+                .find(task)
+                .filter(found -> found.schedule().misfire() == Misfire.RUN_ALL)
+                .isPresent();
+    }
+
+    /** Returns the summaries of the tasks of the recent runs, as far as they are still stored. */
+    public List<TaskRecord> recentRuns(ScheduleView view) {
+        return tasks.summaries(view.recentRunIds().stream().distinct().toList());
+    }
+
     /** Prepares the deletion of a finished task: its schedule, if any, counts the run, and then drops its copy of the run's error. */
     public void forgetRun(TaskRecord run) {
         if (run.schedule() == null) {
@@ -307,6 +351,23 @@ public final class Schedules {
     /** Pauses or resumes one schedule. A run in progress finishes, and the times that pass during the pause are missed times. */
     public Optional<HaSchedule> pause(String task, String id, boolean pause) {
         return change(task, id, schedule -> new Change(schedule.edit(draft -> draft.paused = pause)))
+                .map(this::afterChange);
+    }
+
+    /** Resumes a schedule, and drops the times that have passed. Drops nothing unless the schedule or its task name is paused. */
+    public Optional<HaSchedule> resumeWithoutMissedTimes(String task, String id) {
+        Instant now = tasks.now();
+        boolean isNamePaused = tasks.paused().contains(task);
+        Map<String, TaskRecord> runs =
+                scheduler.findRuns(findSettled(task, id).stream().toList());
+        return change(task, id, schedule -> {
+                    TaskRecord run = schedule.run() == null
+                            ? null
+                            : runs.get(schedule.run().id());
+                    Schedule skipped =
+                            schedule.paused() || isNamePaused ? MissedTimes.skip(schedule, run, now) : schedule;
+                    return new Change(skipped.edit(draft -> draft.paused = false));
+                })
                 .map(this::afterChange);
     }
 
@@ -388,7 +449,7 @@ public final class Schedules {
     public SchedulePage list(@Nullable String task, ScheduleQuery query) {
         List<Schedule> rows = store.list(
                 task,
-                new ScheduleQuery(query.text(), query.onlyFailed(), query.after(), query.atMost(), resumableSince()));
+                new ScheduleQuery(query.text(), query.filter(), query.after(), query.atMost(), resumableSince()));
         return new SchedulePage(
                 views(rows),
                 rows.size() < query.atMost() ? null : rows.get(rows.size() - 1).identity());
@@ -400,7 +461,7 @@ public final class Schedules {
         List<Schedule> page = new ArrayList<>();
         // A read leaves out the corrupt rows that it finds, so a short result is not yet the end.
         while (page.size() < atMost) {
-            List<Schedule> rows = store.list(task, new ScheduleQuery("", false, position, atMost + 1));
+            List<Schedule> rows = store.list(task, new ScheduleQuery("", ScheduleQuery.Filter.ALL, position, atMost + 1));
             if (rows.isEmpty()) {
                 break;
             }
@@ -468,7 +529,8 @@ public final class Schedules {
                 run != null && run.attempt() > 0
                         ? run.id()
                         : ids.stream().findFirst().orElse(null),
-                failed != null && Scheduler.isUnresolved(failed) ? failed.id() : null);
+                failed != null && Scheduler.isUnresolved(failed) ? failed.id() : null,
+                () -> view.paused() && !isDropped ? MissedTimes.of(schedule, run, tasks.now()) : null);
     }
 
     private static @Nullable Instant unlessNever(@Nullable Instant time) {

@@ -284,6 +284,11 @@ public record Timetable(
         return withMissed(timings, Stream.concat(onlyFirst, former.timings().stream()), former.until());
     }
 
+    /** Keeps {@code next}, whose run has started, and drops the later times that have passed. A fixed rate without a start counts from now. */
+    Timetable withoutTimesAfterNext(Instant now) {
+        return withMissed(timings, Stream.empty(), now);
+    }
+
     private Timetable withMissed(List<Timing> wanted, Stream<Timing> missed, Instant until) {
         List<Timing> left = missed.filter(timing -> endOf(timing).isAfter(next))
                 .limit(MAX_TIMINGS)

@@ -24,6 +24,7 @@ import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.internal.jdbc.rows.EncryptedColumns;
 import org.hatask.internal.jdbc.rows.ScheduleColumns;
+import org.hatask.internal.jdbc.statements.ControlTable;
 import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.SubqueryBatch;
 import org.hatask.internal.jdbc.statements.TaskDialect;
@@ -97,6 +98,8 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
             COALESCE((SELECT t.failed_at FROM {tasks} t WHERE t.id = s.failed_run_id),
                      (SELECT t.failed_at FROM {tasks} t WHERE t.id = s.run_id)) IS NOT NULL
             """;
+
+    private static final String IS_PAUSED = "(s.paused OR s.task IN (" + ControlTable.SELECT_PAUSED_NAMES + "))";
 
     private static final Sql DUE = new Sql(d -> summaries(d, "{index schedule_due}")
             + " AND s.due_at BETWEEN :earliest AND :until ORDER BY {fixed cluster} s.due_at");
@@ -307,14 +310,23 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
 
     @Override
     public List<Schedule> findPage(List<Schedule.Identity> identities) {
+        return selectEach(SELECT.in(connections) + " AND " + FITS_IN_PAGE, identities, true);
+    }
+
+    @Override
+    public List<Schedule> summaries(List<Schedule.Identity> identities) {
+        return selectEach(summaries(connections.dialect(), "{primaryKey}"), identities, false);
+    }
+
+    private List<Schedule> selectEach(String select, List<Schedule.Identity> identities, boolean whole) {
         Map<String, Object> values = new HashMap<>();
         String sql = forEachRow(
-                SELECT.in(connections) + " AND " + FITS_IN_PAGE + " AND",
+                select + " AND",
                 EACH_IDENTITY,
                 "",
                 identities.stream().distinct().map(columns()::parameters).toList(),
                 values);
-        return select(sql, values, true);
+        return select(sql, values, whole);
     }
 
     @Override
@@ -331,12 +343,36 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
 
     @Override
     public List<Schedule> list(@Nullable String task, ScheduleQuery query) {
+        Schedule.Identity start = new Schedule.Identity("", "");
+        Schedule.Identity after = query.after() == null ? start : query.after();
+        String text = query.text();
+        if (text.isEmpty()) {
+            return list(task, query, after, "id >= :id", query.atMost());
+        }
+        List<Schedule> rows = new ArrayList<>();
+        if (query.after() == null || after.id().equals(text)) {
+            rows.addAll(list(task, query, new Schedule.Identity(after.task(), text), "id = :id", query.atMost()));
+            after = start;
+        }
+        if (rows.size() < query.atMost()) {
+            String others = "id >= :id AND " + connections.dialect().filter("id <> :exactId");
+            rows.addAll(list(task, query, after, others, query.atMost() - rows.size()));
+        }
+        return rows;
+    }
+
+    private List<Schedule> list(
+            @Nullable String task, ScheduleQuery query, Schedule.Identity after, String idRange, int atMost) {
         TaskDialect dialect = connections.dialect();
         String filter = (query.endedSince() == null ? "ended_at IS NULL" : ACTIVE_OR_RESUMABLE)
                 + " AND (id > :id OR task > :task)"
                 + (query.text().isEmpty() ? "" : " AND " + CONTAINS_TEXT.in(dialect))
-                + (query.onlyFailed() ? " AND " + HAS_FAILED : "");
-        String conditions = " AND id >= :id AND " + dialect.filter(filter);
+                + switch (query.filter()) {
+                    case ALL -> "";
+                    case FAILED -> " AND " + HAS_FAILED;
+                    case PAUSED -> " AND " + IS_PAUSED;
+                };
+        String conditions = " AND " + idRange + " AND " + dialect.filter(filter);
         String sql = dialect.first(
                 ":atMost",
                 task != null
@@ -344,9 +380,8 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
                                 + " AND task = :name ORDER BY {fixed cluster, task} id"
                         : summaries(dialect, "{index schedule_by_id}") + conditions
                                 + " ORDER BY {fixed cluster} id, task");
-        Map<String, Object> values =
-                columns().parameters(query.after() == null ? new Schedule.Identity("", "") : query.after());
-        values.putAll(Map.of("text", query.text(), "atMost", query.atMost()));
+        Map<String, Object> values = columns().parameters(after);
+        values.putAll(Map.of("text", query.text(), "exactId", dialect.exactText(query.text()), "atMost", atMost));
         if (task != null) {
             values.put("name", task);
         }

@@ -192,7 +192,7 @@ public abstract class ScheduleTableConformanceTest {
         ids.forEach(id -> schedules.insert(schedule(id, NOW)));
         ids.forEach(id -> schedules.insert(schedule(id, NOW.minusSeconds(1))));
 
-        assertThat(schedules.list(null, new ScheduleQuery("", false, null, Integer.MAX_VALUE)))
+        assertThat(schedules.list(null, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, Integer.MAX_VALUE)))
                 .extracting(row -> row.identity().id())
                 .isEqualTo(ids);
         assertThat(schedules.poll(NOW.minusMillis(1), "", 10)).isEmpty();
@@ -216,7 +216,51 @@ public abstract class ScheduleTableConformanceTest {
         assertThat(readPages(schedules, "ÜB", "post"))
                 .map(Schedule.Identity::id)
                 .containsExactly("Über");
-        assertThat(schedules.list(null, new ScheduleQuery("", true, null, 10))).isEmpty();
+        assertThat(schedules.list(null, new ScheduleQuery("", ScheduleQuery.Filter.FAILED, null, 10))).isEmpty();
+    }
+
+    @Test
+    void aSearchListsTheExactIdFirstAndEachScheduleOnce() {
+        ScheduleStore schedules = store().schedules();
+        Schedule model = schedule("", NOW);
+        List<Schedule.Identity> identities = Stream.of("8", "18", "8 ", "80")
+                .flatMap(id -> Stream.of("a", "b", "c", "d").map(task -> new Schedule.Identity(task, id)))
+                .toList();
+        identities.forEach(identity ->
+                schedules.insert(Schedule.create(identity, NOW, model.timetable(), model.misfire(), model.template())));
+
+        assertThat(readPages(schedules, "8", null)).isEqualTo(identities);
+        assertThat(readPages(schedules, "8", "b")).map(Schedule.Identity::id).containsExactly("8", "18", "8 ", "80");
+        assertThat(schedules.summaries(identities.subList(3, 6)))
+                .map(Schedule::identity)
+                .containsExactlyInAnyOrderElementsOf(identities.subList(3, 6));
+    }
+
+    @Test
+    void aScheduleIsListedAsPausedAlsoIfItsWholeNameIsPaused() {
+        JdbcTaskStore store = store();
+        Schedule model = schedule("", NOW);
+        for (String task : List.of("active", "name", "own")) {
+            store.schedules()
+                    .insert(new Schedule(
+                            new Schedule.Identity(task, "a"),
+                            0,
+                            NOW,
+                            null,
+                            task.equals("own"),
+                            model.timetable(),
+                            null,
+                            model.misfire(),
+                            model.template(),
+                            model.declarations(),
+                            null,
+                            model.history()));
+        }
+        store.pause("name");
+
+        assertThat(store.schedules().list(null, new ScheduleQuery("", ScheduleQuery.Filter.PAUSED, null, 10)))
+                .map(row -> row.identity().task())
+                .containsExactly("name", "own");
     }
 
     @Test
@@ -239,12 +283,12 @@ public abstract class ScheduleTableConformanceTest {
                     model.history()));
         }
 
-        assertThat(schedules.list(null, new ScheduleQuery("", false, null, 10, NOW)))
+        assertThat(schedules.list(null, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 10, NOW)))
                 .map(Schedule::identity)
                 .containsExactly(model.identity());
-        assertThat(schedules.list("mail", new ScheduleQuery("", false, null, 10, NOW.plusMillis(1))))
+        assertThat(schedules.list("mail", new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 10, NOW.plusMillis(1))))
                 .isEmpty();
-        assertThat(schedules.list(null, new ScheduleQuery("", false, null, 10))).isEmpty();
+        assertThat(schedules.list(null, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 10))).isEmpty();
     }
 
     private static List<Schedule.Identity> readPages(ScheduleStore schedules, String text, String task) {
@@ -252,7 +296,7 @@ public abstract class ScheduleTableConformanceTest {
         List<Schedule> page;
         do {
             Schedule.Identity after = identities.isEmpty() ? null : identities.get(identities.size() - 1);
-            page = schedules.list(task, new ScheduleQuery(text, false, after, 3));
+            page = schedules.list(task, new ScheduleQuery(text, ScheduleQuery.Filter.ALL, after, 3));
             assertThat(page).hasSizeLessThanOrEqualTo(3).noneMatch(row -> identities.contains(row.identity()));
             page.forEach(row -> identities.add(row.identity()));
         } while (!page.isEmpty());

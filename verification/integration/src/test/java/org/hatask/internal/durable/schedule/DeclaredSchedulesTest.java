@@ -407,7 +407,7 @@ class DeclaredSchedulesTest {
         TestScheduler declaring = start("1", "two");
         declaring.schedules.pause("a", "", true); // A pause keeps the row for ever.
         Schedules schedules = start("2").schedules;
-        ScheduleQuery all = new ScheduleQuery("", false, null, 10);
+        ScheduleQuery all = new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 10);
         stop(declaring);
 
         Schedules.ScheduleView view = schedules.view("a", "").orElseThrow();

@@ -171,7 +171,7 @@ class SchedulesTest {
 
     /** Returns the only schedule of the task, after the scheduler has handled a finished run. */
     private Schedule only(String task) {
-        List<Schedule> all = store.schedules().list(task, new ScheduleQuery("", false, null, Integer.MAX_VALUE));
+        List<Schedule> all = store.schedules().list(task, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, Integer.MAX_VALUE));
         assertThat(all).hasSize(1);
         return scheduler().settle(all.get(0).identity()).orElseThrow();
     }
@@ -257,7 +257,7 @@ class SchedulesTest {
         database.now = at("02T02:06");
         scheduler().poll(List.of());
 
-        for (Schedule schedule : store.schedules().list("a", new ScheduleQuery("", false, null, 8))) {
+        for (Schedule schedule : store.schedules().list("a", new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 8))) {
             begin(database.task(schedule.run().id()), NodeLoss.RERUN);
         }
         begin("nightly");
@@ -475,6 +475,101 @@ class SchedulesTest {
         assertThat(put(node, task, "anna", often, "[]").dueAt()).isNull();
         assertThat(node.find("nightly", "bert").orElseThrow().dueAt()).isEqualTo(at("01T12:05"));
         assertThat(node.pause("nightly", "anna", false).orElseThrow().dueAt()).isEqualTo(at("01T12:05"));
+    }
+
+    private static MissedTimes missedTimes(Schedules node, String task, String id) {
+        return node.view(task, id).orElseThrow().missedTimes().get();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMissedTimeOfTheOldExpressionIsNamedAndRunsAfterAResumeUnlessItIsSkipped(boolean skips) {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        node.pause("nightly", "", true);
+        assertThat(missedTimes(node, "nightly", "")).isNull();
+        database.now = at("02T03:00");
+        node.override("nightly", "", Timing.cron("0 0 6 * * *", ZoneOffset.UTC));
+        node.run("nightly", "", null);
+        run("nightly", Duration.ofMinutes(1));
+
+        assertThat(missedTimes(node, "nightly", "")).isEqualTo(new MissedTimes(List.of(at("02T02:00")), 1, false, 1));
+        HaSchedule resumed =
+                (skips ? node.resumeWithoutMissedTimes("nightly", "") : node.pause("nightly", "", false)).orElseThrow();
+
+        assertThat(resumed.paused()).isFalse();
+        assertThat(resumed.dueAt()).isEqualTo(at(skips ? "02T06:00" : "02T02:00"));
+        assertThat(resumed.totals().missed()).isEqualTo(skips ? 1 : 0);
+        assertThat(missedTimes(node, "nightly", "")).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"often, 100, true, 1", "each, 100, true, 100", "skipping, 90, false, 0", "skippingDelay, 1, false, 1"})
+    void theMisfirePolicyDeterminesTheRunsForTheTimesOfAPause(String task, int count, boolean hasMore, int runs) {
+        Schedules node = node(Tasks.of(Often.class, task));
+        node.pause(task, "", true);
+        database.now = at("01T13:30");
+
+        assertThat(missedTimes(node, task, ""))
+                .extracting(MissedTimes::count, MissedTimes::hasMore, MissedTimes::runs)
+                .containsExactly(count, hasMore, runs);
+        assertThat(node.resumeWithoutMissedTimes(task, "").orElseThrow().dueAt())
+                .isAfter(database.now);
+    }
+
+    @Test
+    void skippingMissedTimesKeepsARunThatWaitsForItsRetry() {
+        Schedules node = node();
+        put(node, Tasks.of(Mails.class, "dunning"), "ann", Timing.cron("0 0 2 * * *", ZoneOffset.UTC), "[]");
+        database.now = at("02T02:00");
+        begin("dunning");
+        change(found -> Transitions.markFailed(found, database.now, FAILURE, Duration.ofDays(2)));
+        node.pause("dunning", "ann", true);
+        database.now = at("04T03:00");
+        assertThat(missedTimes(node, "dunning", "ann").first()).containsExactly(at("03T02:00"), at("04T02:00"));
+
+        node.resumeWithoutMissedTimes("dunning", "ann");
+
+        assertNextRun(at("02T02:00"), "[]");
+        assertThat(claimed.attempt()).isEqualTo(2);
+        assertThat(only("dunning").dueAt()).isEqualTo(at("05T02:00"));
+    }
+
+    @Test
+    void aDueRunIsSkippedOnlyDuringAPauseWhichMayBeThatOfItsName() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        database.now = at("02T03:00");
+        String due = current("nightly").id();
+        node.resumeWithoutMissedTimes("nightly", "");
+        assertThat(current("nightly").id()).isEqualTo(due);
+
+        store.pause("nightly");
+        assertThat(missedTimes(node, "nightly", "").first()).containsExactly(at("02T02:00"));
+        node.resumeWithoutMissedTimes("nightly", "");
+
+        assertThat(database.task(due).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(only("nightly").dueAt()).isEqualTo(at("03T02:00"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, 1, 2", "dunning, 0, 0"})
+    void aLaterRunOrARemovalSupersedesAFailureExceptUnderRunAll(String task, int byRun, int byRemoval) {
+        Schedules node = node();
+        TaskDefinition definition = Tasks.of(Mails.class, task.equals("a") ? "first" : task);
+        put(node, definition, "ann", Timing.cron("0 0 2 * * *", ZoneOffset.UTC), "[]");
+        List<String> ids = new ArrayList<>();
+        for (String time : List.of("02T02:00", "03T02:00")) {
+            database.now = at(time);
+            begin(task);
+            change(found -> Transitions.markFailed(found, database.now, FAILURE, null));
+            ids.add(claimed.id());
+        }
+        scheduler().poll(List.of());
+
+        node.dismissAll(task);
+        assertThat(node.superseded(store.summaries(ids))).containsExactlyElementsOf(ids.subList(0, byRun));
+
+        node.remove(task, "ann");
+        assertThat(node.superseded(store.summaries(ids))).hasSize(byRemoval);
     }
 
     @Test
@@ -865,7 +960,7 @@ class SchedulesTest {
         assertThat(node.run("nightly", "", at("01T02:00")).orElseThrow().paused())
                 .isTrue();
 
-        assertThat(node.list(null, new ScheduleQuery("", false, null, Integer.MAX_VALUE))
+        assertThat(node.list(null, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, Integer.MAX_VALUE))
                         .views())
                 .singleElement()
                 .matches(view -> view.schedule().paused());
@@ -1206,7 +1301,7 @@ class SchedulesTest {
         IntStream.range(0, 3)
                 .forEach(i -> assertThat(scheduler().poll(List.of())).isZero());
         Schedule last = Collections.max(
-                store.schedules().list(null, new ScheduleQuery("", false, null, Integer.MAX_VALUE)),
+                store.schedules().list(null, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, Integer.MAX_VALUE)),
                 Comparator.comparing(row -> row.run().id()));
         database.write(Transitions.cancel(database.task(last.run().id()), database.now));
         IntStream.range(0, 3).forEach(i -> scheduler().poll(List.of()));
