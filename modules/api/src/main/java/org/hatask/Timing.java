@@ -70,7 +70,8 @@ public interface Timing {
     /**
      * Creates a timing from a cron expression, for example {@code cron("0 30 2 * * *", ZoneId.of("Europe/Berlin"))}. The expression is
      * validated when the schedule is stored. An offset above {@code L-27} is refused, because not every month has that day. So is a week
-     * above {@code #5}, as in {@code MON#6}.
+     * above {@code #5}, as in {@code MON#6}. As in Spring, {@code 31W} skips a month whose 31st is a Sunday, so use {@code LW} for the last
+     * weekday of a month.
      */
     static Timing cron(String expression, ZoneId zone) {
         return new TimingValue(expression, zone, null, null);

@@ -1,6 +1,6 @@
 // The views of all schedules and of one schedule.
 
-import { read, readSubject } from './console.actuator.js';
+import { read } from './console.actuator.js';
 import { actionCell, command, commandsColumn } from './console.commands.js';
 import { h, s } from './console.dom.js';
 import {
@@ -47,7 +47,7 @@ export const scheduleView = {
   title: nameOf,
   parent: () => ({ href: url('schedules'), text: 'Schedules' }),
   async load({ task: name, id }) {
-    const detail = await readSubject(`/schedules/${encodeURIComponent(name)}`, { id });
+    const detail = await read(`/schedules/${encodeURIComponent(name)}`, { id });
     const isNamePaused = detail?.schedule.paused && (await read('/schedules', { limit: 1 })).pausedTasks.includes(name);
     return detail && { ...detail, isNamePaused };
   },
@@ -60,7 +60,7 @@ export const scheduleView = {
   render({ data, params, now }) {
     if (data === null) {
       return empty(
-        'This schedule is not stored. If it was removed, retry its ',
+        'This schedule is not stored, or this node has no durable tasks. If the schedule was removed, retry its ',
         link(failuresUrl(params.task), 'failed runs'),
         '. If the nodes run it without the task store, the log has its errors.',
       );
