@@ -94,6 +94,8 @@ public final class Dispatcher implements AutoCloseable {
      */
     private volatile AtomicInteger unfinishedCalls = new AtomicInteger();
 
+    private final AtomicInteger callsBeforeDrain = new AtomicInteger();
+
     /** For each {@code ALL} task, the ids of the members that the last warning has reported as lacking the task. */
     private final Map<String, List<String>> reportedWithoutTask = new ConcurrentHashMap<>();
 
@@ -178,7 +180,7 @@ public final class Dispatcher implements AutoCloseable {
      */
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments, Set<String> transactions)
             throws Throwable {
-        Runnable finished = register();
+        Runnable finished = register(task);
         Input input = null;
         try {
             input = capture(task, arguments, transactions);
@@ -285,10 +287,22 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /** Registers a call, and returns the action to run when it has finished. */
-    private Runnable register() {
+    private Runnable register(TaskDefinition task) {
         AtomicInteger counter = unfinishedCalls;
         counter.incrementAndGet();
-        return counter::decrementAndGet;
+        if (task.placement().role() == Role.ALL || cluster.view().self().state() == NodeState.DRAINED) {
+            return counter::decrementAndGet;
+        }
+        callsBeforeDrain.incrementAndGet();
+        return () -> {
+            counter.decrementAndGet();
+            callsBeforeDrain.decrementAndGet();
+        };
+    }
+
+    /** Returns the number of unfinished calls that this node has made while it was not drained, except those of {@code ALL} tasks. */
+    public int callsBeforeDrain() {
+        return callsBeforeDrain.get();
     }
 
     /** Blocks until the calls that this node has made so far have finished, or until {@code atMost} has passed. */
@@ -435,7 +449,7 @@ public final class Dispatcher implements AutoCloseable {
      */
     public CompletableFuture<@Nullable Object> callAsync(
             TaskDefinition task, @Nullable Object[] arguments, Set<String> transactions) {
-        Runnable finished = register();
+        Runnable finished = register(task);
         Input input = null;
         AsyncCall call;
         try {

@@ -1,6 +1,7 @@
 package org.hatask.internal.execute;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -54,6 +55,7 @@ public final class RunningAttempts {
     private final LogThrottle<String> reportThrottle = new LogThrottle<>(Duration.ofMinutes(10));
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final Map<String, Long> failures = new ConcurrentHashMap<>();
+    private final Map<String, Interruptions> interruptions = new ConcurrentHashMap<>();
     private final LongSupplier nanoTime;
 
     /** How many overdue attempts have shared a processor. Falls only when none computes, because the last of them has waited too. */
@@ -108,6 +110,25 @@ public final class RunningAttempts {
     void recordFailure(String taskName) {
         failures.merge(taskName, 1L, Long::sum);
     }
+
+    void recordInterruption(Attempt attempt, Instant now) {
+        interruptions.merge(
+                attempt.task().name(),
+                new Interruptions(attempt.tasks(), now.toEpochMilli()),
+                (earlier, added) -> new Interruptions(earlier.count() + added.count(), added.lastMillis()));
+    }
+
+    /** Returns by task name how often a hand-over or the loss of a mastership has interrupted a running task on this node. */
+    public Map<String, Interruptions> interruptions() {
+        return Map.copyOf(interruptions);
+    }
+
+    /**
+     * The interruptions of one task name. Nodes exchange this record as JSON.
+     *
+     * @param lastMillis the time of the latest interruption, in milliseconds since 1970
+     */
+    public record Interruptions(int count, long lastMillis) {}
 
     /** Returns how often the task has thrown an exception or timed out on this node. */
     public long failureCount(String taskName) {
@@ -340,6 +361,11 @@ public final class RunningAttempts {
      * @param excess the time since the timeout
      */
     public record Overrun(Attempt attempt, Duration runningFor, Duration excess) {}
+
+    /** Returns the attempts that are queued, or whose method or future is running. */
+    public List<Attempt> unfinished() {
+        return runningAttempts.stream().map(RunningAttempt::details).toList();
+    }
 
     /** Returns the attempts whose method or future is running. */
     public List<StartedAttempt> started() {

@@ -1,6 +1,7 @@
 package org.hatask.internal.execute;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -461,6 +462,9 @@ public final class TaskExecutor implements AutoCloseable {
         if ((reported instanceof Outcome.Failed failed && !failed.isCausedBy(SnoozeException.class))
                 || (reported instanceof Outcome.Unknown unknown && unknown.timedOut())) {
             attempts.recordFailure(runningAttempt.task());
+        }
+        if (outcome instanceof Outcome.Unknown && runningAttempt.stopState().cause() == StopCause.MASTERSHIP_LOST) {
+            attempts.recordInterruption(attempt, Instant.now());
         }
         if (reported.showsDuration()) {
             waitLimit.recordRun(runningAttempt.task(), tookNanos, nanoTime.getAsLong());

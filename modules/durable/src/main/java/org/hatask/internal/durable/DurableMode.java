@@ -54,6 +54,8 @@ interface DurableMode {
 
     boolean hasStoredSchedules();
 
+    int countClaims();
+
     @Nullable
     String check();
 

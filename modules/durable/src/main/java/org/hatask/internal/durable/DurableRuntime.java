@@ -215,6 +215,11 @@ class DurableRuntime implements DurableMode {
     }
 
     @Override
+    public int countClaims() {
+        return claimLoop.countClaims();
+    }
+
+    @Override
     public @Nullable String check() {
         return claimLoop.runner().errors().check();
     }

@@ -80,6 +80,11 @@ class IdleMode implements DurableMode {
     }
 
     @Override
+    public int countClaims() {
+        return 0;
+    }
+
+    @Override
     public @Nullable String check() {
         return null;
     }

@@ -29,6 +29,11 @@ final class SchedulesOnlyMode extends IdleMode {
     }
 
     @Override
+    public int countClaims() {
+        return scheduler.countClaims();
+    }
+
+    @Override
     public void onProcessDied(String incarnation) {
         scheduler.onProcessDied(incarnation);
     }

@@ -116,6 +116,14 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
     }
 
     /**
+     * Returns how many durable tasks and scheduled runs this node holds, from their claim until their outcome is stored. The result is
+     * at least 1 while the store may hold a claim whose response this node has not received. Does not access the store.
+     */
+    public int countClaims() {
+        return mode.get().countClaims();
+    }
+
+    /**
      * Records the shutdown in this node's registration. Claiming continues, because a running task may still submit another durable task
      * and wait for it.
      */

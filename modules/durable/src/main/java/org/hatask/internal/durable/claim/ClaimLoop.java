@@ -95,6 +95,9 @@ public final class ClaimLoop implements AttemptRunner.Listener {
 
     private volatile @Nullable StoreFailure claimFailure;
 
+    /** Whether the store may hold a claim that is not tracked, because a poll is in progress or has failed. Written by the poller's thread. */
+    private volatile boolean mayHaveUntrackedClaim;
+
     /** Owned by the poller's thread. */
     private int roundsToSkip;
 
@@ -175,6 +178,14 @@ public final class ClaimLoop implements AttemptRunner.Listener {
     /** Returns the tasks that this node has claimed, in the order of their claims. */
     public List<ClaimedTask> claimedTasks() {
         return claimedTasks.all();
+    }
+
+    /** Returns the number of tasks that this node holds in the store, and at least 1 while that number is not known. */
+    public int countClaims() {
+        // Read in the order in which a task passes through these places, so that none is missed.
+        int untracked = mayHaveUntrackedClaim ? 1 : 0;
+        int tracked = claimedTasks.all().size() + claimedTasks.unrecordedTasks().size();
+        return Math.max(untracked, tracked);
     }
 
     /** See {@link ClaimedTasks#load}. */
@@ -302,11 +313,15 @@ public final class ClaimLoop implements AttemptRunner.Listener {
                 if (anyName || isExpected) {
                     poller.expectAnyName();
                 }
+                if (poller.mayClaim()) {
+                    mayHaveUntrackedClaim = true;
+                }
                 if (poller.claimDue(unclaimed.keySet())) {
                     pollSoon();
                 }
             }
             claimFailure = null;
+            mayHaveUntrackedClaim = false;
         } catch (RuntimeException e) {
             claimFailure = StoreFailure.after(claimFailure, e, Instant.now());
             reconciler.requireConfirmation();

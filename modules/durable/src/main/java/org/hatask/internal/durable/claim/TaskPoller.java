@@ -118,10 +118,13 @@ final class TaskPoller {
 
     /** Returns false if {@link #claimDue} would find nothing. Unlike a claim, this check evaluates no rule for each name. */
     boolean mayFindTasks() {
+        return mayClaim() && store.mayHaveDue(storedNames);
+    }
+
+    /** Returns whether this node may claim any of its stored tasks now. */
+    boolean mayClaim() {
         ClusterView view = dependencies.cluster().view();
-        return lease.worker() != null
-                && registry.all().stream().anyMatch(task -> mayExecute(view, task))
-                && store.mayHaveDue(storedNames);
+        return lease.worker() != null && registry.all().stream().anyMatch(task -> mayExecute(view, task));
     }
 
     /**

@@ -80,6 +80,9 @@ public final class CoordinatedScheduler implements AutoCloseable {
     /** The attempts of this node, until their outcome is stored or another node has taken over. */
     private final Map<TaskDefinition, OwnAttempt> attempts = new ConcurrentHashMap<>();
 
+    /** The tasks whose record names this node as the owner, or will do so if a pending write succeeds. */
+    private final Set<TaskDefinition> claims = ConcurrentHashMap.newKeySet();
+
     private final Map<String, CoordinatedSchedule> lastRead = new ConcurrentSkipListMap<>();
     private final Map<String, CoordinatedSchedule.RunFailure> dismissed = new ConcurrentHashMap<>();
     /** The duration of the longest successful run that this node has seen. */
@@ -165,7 +168,10 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 .filter(node -> node.mayHaveTask(task.name()))
                 .map(Node::incarnation)
                 .collect(Collectors.toSet());
-        return schedule != null && !attempts.containsKey(task) && schedule.restsUntil(time, nodesWithTask);
+        return schedule != null
+                && !attempts.containsKey(task)
+                && !claims.contains(task)
+                && schedule.restsUntil(time, nodesWithTask);
     }
 
     /** Makes the next change of one schedule, and returns whether the record was written. */
@@ -174,8 +180,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
         CoordinatedSchedule before = snapshot.schedule();
         noteDuration(task, lastRead.put(task.name(), before), before);
         Instant now = clock.instant();
-        CoordinatedSchedule after =
-                self().incarnation().equals(before.owner()) ? execute(task, before, now) : recover(task, before, now);
+        boolean isOwner = self().incarnation().equals(before.owner());
+        CoordinatedSchedule after = isOwner ? execute(task, before, now) : recover(task, before, now);
         if (after.failure() != null && after.failure().equals(dismissed.get(task.name()))) {
             after = after.withFailure(null);
         }
@@ -183,7 +189,13 @@ public final class CoordinatedScheduler implements AutoCloseable {
         if (after.storedBy().stream().filter(records::isLive).count() == 0) {
             after = after.declare(task, self(), records::isLive, now);
         }
-        if (before.owner() == null && !after.dueAt().isAfter(now) && mayStart(task) && tryTakeRun(task, after, now)) {
+        boolean mayClaim = before.owner() == null && !after.dueAt().isAfter(now) && mayStart(task);
+        if (isOwner || mayClaim) {
+            claims.add(task);
+        } else {
+            claims.remove(task);
+        }
+        if (mayClaim && tryTakeRun(task, after, now)) {
             after = after.claim(self().incarnation(), now);
         }
         boolean written = (snapshot.record() == null || !after.equals(before)) && records.write(snapshot, after);
@@ -423,6 +435,11 @@ public final class CoordinatedScheduler implements AutoCloseable {
                     + ", has not finished and continues at " + after.run().dueAt();
             context.run(() -> retryLog.warn(log, line, task.name(), thrown));
         }
+    }
+
+    /** Returns the number of runs that this node is claiming or owns, without reading the store. */
+    public int countClaims() {
+        return claims.size();
     }
 
     /** Returns whether the records of all schedules exist. */
