@@ -221,6 +221,18 @@ public @interface HaTask {
      * a call there is also overdue when it has made no progress for a minute, and for ten times the longest recent
      * success. But it may always take this duration, or half of a {@code timeout} of at least a minute.
      *
+     * <p>By default, the status compares a stored task with the longest of the latest 20 successful runs, and reports:
+     *
+     * <ul>
+     *   <li>a scheduled run after three times that duration, but not before 30 seconds;
+     *   <li>a durable task after twenty times that duration, but not before 30 minutes, or 3 minutes if it is blocked;
+     *   <li>a task without a successful run after its {@code timeout}, or else {@code ha.dispatch.timeout}.
+     * </ul>
+     *
+     * <p>A durable task is <em>blocked</em> if no task of its name has succeeded for three minutes. It is also blocked if
+     * none has succeeded on its node for that time, and three runs there have each taken three minutes and twenty times
+     * the longest run.
+     *
      * <p>See "Calls".
      */
     String slowAfter() default "";

@@ -289,6 +289,7 @@ class SamplesTest {
             case "kubectl", "docker", "systemctl", "pg_dump", "pg_restore", "mvn", ".ci/coverage", "mktemp", "rm" ->
                 null;
             case ".ci/test" -> checkTestCommand(words);
+            case "until" -> checkCommand(command.substring("until ".length()));
             case "curl" -> checkCurlCommand(command);
             case "java" ->
                 Stream.of(words)
