@@ -193,6 +193,7 @@ public class HaEndpointAutoConfiguration {
                 Architectures.of(properties, access),
                 events,
                 durable.reads()::status,
+                durable::countClaims,
                 task -> beans.getBeanProvider(TaskStore.class).stream()
                         .anyMatch(store -> new TransactionalTasks(beans, store).includes(task)),
                 supervisor,

@@ -180,8 +180,8 @@ class TwoApplicationsTest {
                 assertThat(report.status().concerns()).isEmpty();
                 assertThat(report.members())
                         .filteredOn(MemberInfo::client)
-                        .map(MemberInfo::id)
-                        .containsExactly("c1");
+                        .map(member -> member.id() + " " + member.role())
+                        .containsExactly("c1 CLIENT");
                 assertThat(report.tasks()).isNotEmpty().allSatisfy(task -> {
                     assertThat(task.nodes()).containsExactly("n1", "n2");
                     assertThat(task.missingOn()).isEmpty();

@@ -7,16 +7,19 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Proof;
 import org.hatask.support.metrics.Scrape;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
@@ -29,7 +32,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
-/** Tests what the console shows while tasks or nodes fail in a cluster of three. */
+/** Tests what the console shows while tasks or nodes fail or are maintained. */
 @Proof
 @Timeout(400)
 class ConsoleIncidentsTest extends ConsoleFixture {
@@ -102,6 +105,30 @@ class ConsoleIncidentsTest extends ConsoleFixture {
     @WithoutLogin
     @Import(Importer.class)
     static class Importing {}
+
+    static class Archive {
+
+        private final CountDownLatch finished = new CountDownLatch(1);
+
+        @HaTask(name = "close", delivery = Delivery.DURABLE, role = Role.MASTER, slowAfter = "1h")
+        public void closeBooks() throws InterruptedException {
+            finished.await();
+        }
+
+        @HaTask(name = "export", delivery = Delivery.DURABLE, slowAfter = "1h")
+        public void export() throws InterruptedException {
+            finished.await();
+        }
+
+        public void finish() {
+            finished.countDown();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import(Archive.class)
+    static class Archiving {}
 
     private static void startCluster(Class<?> application, String name) {
         NODES.forEach(id -> nodes.start(
@@ -190,6 +217,77 @@ class ConsoleIncidentsTest extends ConsoleFixture {
             nodes.awaitAgreement();
             NODES.forEach(nodes::stop);
         }
+    }
+
+    /** Waits until the dialog of a command has all parts, and closes the dialog. */
+    private static void awaitDialog(String command, String... parts) {
+        await().untilAsserted(() -> {
+            browser.click(button(command));
+            browser.awaitTrue("document.getElementById('confirm').open");
+            String text = browser.text("#confirm-text");
+            browser.execute("window.dismissed = false;"
+                    + "document.getElementById('confirm').addEventListener('close', () => window.dismissed = true)");
+            browser.click("#confirm-no");
+            browser.awaitTrue("window.dismissed");
+            assertThat(text).contains(parts);
+        });
+    }
+
+    @Test
+    void aDrainedMasterShowsWhatRemainsUntilItIsSafeToStop() throws Exception {
+        String[] properties = {"ha.cluster=archive", "spring.lifecycle.timeout-per-shutdown-phase=2s"};
+        HaTasks tasks = nodes.start(Archiving.class, "n1", properties).getBean(HaTasks.class);
+        List.of("close", "export", "export").forEach(task -> tasks.prepare(task).submit());
+        await().until(() -> nodes.bean("n1", Engine.class).executor().inFlight() == 3);
+        nodes.start(Archiving.class, "n2", properties).getBean(Archive.class).finish();
+        nodes.awaitAgreement();
+        open("n2", "nodes");
+
+        awaitDialog("Drain n1", "MASTER tasks that do not finish in time are interrupted");
+        confirm(button("Drain n1"));
+
+        browser.awaitText("#notice", "wait until its state says");
+        browser.awaitText("#nodes [data-key=n1]", "DRAINED", "Not safe to stop yet: it has 2 unfinished tasks");
+        awaitConcern("Not safe to stop yet");
+        judge("not-safe-to-stop");
+        nodes.bean("n1", Archive.class).finish();
+        browser.awaitText("#nodes [data-key=n1]", "Safe to stop");
+        nodes.stop("n1");
+        show("overview");
+        browser.awaitText("#events", "n1 interrupted a running task named close");
+    }
+
+    @Test
+    void aPrimaryAndItsBackupAreNamedAndTheirRisksAreStated() throws Exception {
+        String[] properties = {"ha.cluster=sites", "ha.topology=primary-backup", "ha.coordination.session-timeout=60s"};
+        nodes.start(Archiving.class, "n1", properties);
+        nodes.awaitAgreement();
+        nodes.start(Archiving.class, "n2", properties);
+        nodes.awaitAgreement();
+        open("n1", "nodes");
+        browser.awaitText("#nodes [data-key=n1] .role", "PRIMARY");
+        browser.awaitText("#nodes [data-key=n2] .role", "BACKUP");
+        browser.awaitText("#summary", "n1 is primary", "1 backup");
+
+        awaitDialog("Drain n2", "Warning: no backup is left to take over if the primary fails.");
+        confirm(button("Drain n2"));
+        browser.awaitText("#summary", "no backup can take over");
+        confirm(button("Resume n2"));
+
+        AvailabilityChangeEvent.publish(nodes.node("n2"), ReadinessState.REFUSING_TRAFFIC);
+        awaitDialog("Promote n2", "Warning: n2 is UNFIT (its readiness is REFUSING_TRAFFIC)", "n1 hands over");
+        confirm(button("Promote n2"));
+        browser.awaitText("#summary", "Tasks may fail, because they must run on the unhealthy node n2");
+        picture("unfit-primary");
+        show("overview");
+        browser.awaitText("#events", "n2 was blamed by the status, because it is UNFIT");
+
+        // The node keeps its session, like a process that was killed a moment ago.
+        nodes.bean("n2", Engine.class).transport().close();
+        show("nodes");
+        browser.awaitText("#summary", "No task can run");
+        awaitDialog("Promote n1", "n2 cannot be reached", "until its session has expired");
+        picture("dead-primary");
     }
 
     @Test

@@ -37,7 +37,7 @@ class ConsoleNodesTest extends DeskFixture {
         browser.awaitTrue("document.getElementById('confirm').open");
         assertThat(browser.text("#confirm-title")).isEqualTo("Drain " + worker + "?");
         assertThat(browser.text("#confirm-text"))
-                .contains("finishes its running tasks")
+                .contains("gets no new tasks")
                 .doesNotContain("Warning");
         Axe.assertAccessible(browser, "confirmation");
         picture("confirmation");

@@ -3,6 +3,7 @@ package org.hatask.internal.actuator.endpoint;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.hatask.internal.actuator.report.HaOverview;
+import org.hatask.internal.actuator.report.HaReport.NodeRole;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Coordination;
@@ -38,7 +39,7 @@ public record HaHealth(ClusterParts parts, MasterComponents components, HaReport
         Master master = view.master();
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("node", view.self().id());
-        details.put("role", parts.election().mastership().isHeld() ? "MASTER" : "WORKER");
+        details.put("role", NodeRole.of(view.self(), parts.election().mastership().isHeld()).name());
         details.put("master", master == null ? "none" : master.nodeId());
         details.put("epoch", view.lastEpoch());
         details.put("members", view.members().size());

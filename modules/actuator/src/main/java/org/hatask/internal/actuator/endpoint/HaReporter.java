@@ -11,14 +11,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.internal.actuator.report.ClusterStatistics;
+import org.hatask.internal.actuator.report.DrainProgress;
 import org.hatask.internal.actuator.report.GroupReporter;
 import org.hatask.internal.actuator.report.HaReport;
+import org.hatask.internal.actuator.report.HaReport.NodeRole;
 import org.hatask.internal.actuator.report.MemberReporter;
 import org.hatask.internal.actuator.report.NodeStatistics;
 import org.hatask.internal.actuator.report.StatisticsPoller;
@@ -72,6 +75,7 @@ public final class HaReporter {
     private final Supervisor supervisor;
     private final Clock clock;
     private final Supplier<@Nullable DurableStatus> durable;
+    private final IntSupplier claims;
     private final Predicate<TaskDefinition> commitsWithStore;
 
     /** When a status last found the master at work during an outage of the store, which an appointed master can outlast. */
@@ -90,6 +94,7 @@ public final class HaReporter {
             HaReport.Architecture architecture,
             RecentEvents events,
             Supplier<@Nullable DurableStatus> durable,
+            IntSupplier claims,
             Predicate<TaskDefinition> commitsWithStore,
             Supervisor supervisor,
             Clock clock) {
@@ -103,6 +108,7 @@ public final class HaReporter {
         this.poller = new StatisticsPoller(engine.transport()::poll, System::nanoTime);
         this.events = events;
         this.durable = durable;
+        this.claims = claims;
         this.commitsWithStore = commitsWithStore;
         this.supervisor = supervisor;
         this.clock = clock;
@@ -121,7 +127,12 @@ public final class HaReporter {
 
     private NodeStatistics ownStatistics() {
         return NodeStatistics.of(
-                cluster.view().self().id(), engine.tasks(), engine.dispatcher(), engine.executor(), ownComponents());
+                cluster.view().self().id(),
+                engine.tasks(),
+                engine.dispatcher(),
+                engine.executor(),
+                ownComponents(),
+                DrainProgress.of(engine, claims));
     }
 
     private List<NodeStatistics.ComponentOnNode> ownComponents() {
@@ -136,6 +147,12 @@ public final class HaReporter {
         List<Node> others = view.otherMembers().toList();
         Map<String, NodeStatistics> statisticsByNode = new HashMap<>(poller.poll(others));
         statisticsByNode.put(view.self().id(), ownStatistics());
+        for (Node node : view.members()) {
+            NodeStatistics statistics = statisticsByNode.get(node.id());
+            if (statistics != null) {
+                events.recordInterruptions(node, statistics.interruptions());
+            }
+        }
         return report(new ClusterStatistics(statisticsByNode));
     }
 
@@ -327,14 +344,16 @@ public final class HaReporter {
 
     private HaReport.OwnNode ownNode(ClusterView view) {
         Node self = view.self();
+        DrainProgress drain = DrainProgress.of(engine, claims);
         return new HaReport.OwnNode(
                 self.id(),
                 self.incarnation(),
-                election.mastership().isHeld() ? Role.MASTER : Role.WORKER,
+                NodeRole.of(self, election.mastership().isHeld()),
                 view.isJoined() ? self.state().name() : "JOINING",
                 self.uri(),
                 self.startedAt(),
-                engine.executor().inFlight());
+                engine.executor().inFlight(),
+                drain != null && drain.safeToStop());
     }
 
     private static HaReport.@Nullable MasterInfo master(ClusterView view) {
@@ -354,7 +373,7 @@ public final class HaReporter {
         Master master = view.master();
         Coordination.CoordinationStatus connection = coordination.status();
         if (master != null && connection.state() != Coordination.Connectivity.CONNECTED) {
-            if (master.is(view.self()) ? self.role() != Role.MASTER : members.masterReportsExpiredLease(view)) {
+            if (master.is(view.self()) ? self.role() != NodeRole.MASTER : members.masterReportsExpiredLease(view)) {
                 Instant stopped = Collections.max(List.of(connection.since(), masterWorkedAt));
                 return new HaReport.Masterless(stopped, master.nodeId(), master.epoch());
             }

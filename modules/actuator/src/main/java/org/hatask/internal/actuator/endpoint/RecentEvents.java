@@ -3,21 +3,27 @@ package org.hatask.internal.actuator.endpoint;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.hatask.ConcernEvent;
 import org.hatask.NodeHealthChangedEvent;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.internal.actuator.report.HaReport;
+import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.execute.RunningAttempts.Interruptions;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +41,7 @@ public final class RecentEvents implements ClusterListener {
 
     static final int MAX_EVENTS = 100;
     private static final int MAX_TEXT_LENGTH = 300;
+    private static final Set<String> BLAMING = Set.of(Runbook.NODE_SICK.anchor(), Runbook.TASK_FAILING.anchor());
 
     private final Predicate<Node> leaving;
     private final Function<Node, Instant> lastAlive;
@@ -44,6 +51,12 @@ public final class RecentEvents implements ClusterListener {
 
     /** The incarnations of the members that are UNREACHABLE. */
     private final Set<String> unreachable = new HashSet<>();
+
+    /** The node that each current concern blames, by the id of the concern. */
+    private final Map<String, String> blamed = new HashMap<>();
+
+    /** How many interruptions are recorded, by the incarnation of a member and the name of a task. */
+    private final Map<String, Map<String, Integer>> recordedInterruptions = new HashMap<>();
 
     /**
      * Creates the recorder.
@@ -59,7 +72,10 @@ public final class RecentEvents implements ClusterListener {
 
     /** Returns the events, oldest first. */
     synchronized List<HaReport.EventInfo> events() {
-        return List.copyOf(events);
+        // An interruption can be recorded long after it has happened.
+        return events.stream()
+                .sorted(Comparator.comparing(HaReport.EventInfo::at))
+                .toList();
     }
 
     /** Returns the nodes that left within the last hour and were neither replaced nor dismissed, oldest first. */
@@ -85,7 +101,9 @@ public final class RecentEvents implements ClusterListener {
                         && action.result() == OperatorAction.CommandResult.DONE
                         && before.commands().action(action.id()).isEmpty())
                 .forEach(action -> departures.forget(action.node()));
-        unreachable.retainAll(after.members().stream().map(Node::incarnation).toList());
+        List<String> members = after.members().stream().map(Node::incarnation).toList();
+        unreachable.retainAll(members);
+        recordedInterruptions.keySet().retainAll(members);
         Master master = after.master();
         if (master != null && !master.equals(before.master())) {
             add(
@@ -199,6 +217,39 @@ public final class RecentEvents implements ClusterListener {
                 "lost a durable task " + event.task() + ", which is " + event.state() + " now");
     }
 
+    /** Records when the status starts and stops blaming a node: the node is sick, or is a master that a hanging task blocks. */
+    @EventListener
+    synchronized void on(ConcernEvent concern) {
+        String node = concern.node();
+        if (node != null && BLAMING.contains(concern.runbook()) && !concern.ended() && concern.severity() != ConcernEvent.Severity.INFO) {
+            blamed.put(concern.id(), node);
+            add(HaReport.EventKind.HEALTH, node, "was blamed by the status, because it " + concern.text());
+            return;
+        }
+        String former = blamed.remove(concern.id());
+        if (former != null && !blamed.containsValue(former)) {
+            add(HaReport.EventKind.HEALTH, former, "is no longer blamed by the status");
+        }
+    }
+
+    /** Records the interruptions that are new in the statistics of a member. */
+    synchronized void recordInterruptions(Node node, Map<String, Interruptions> byTask) {
+        Map<String, Integer> recorded = recordedInterruptions.computeIfAbsent(node.incarnation(), any -> new HashMap<>());
+        byTask.forEach((task, all) -> {
+            int added = all.count() - recorded.getOrDefault(task, 0);
+            if (added > 0) {
+                recorded.put(task, all.count());
+                String text = "interrupted a running task named " + task + ", because the node stopped being its master";
+                append(new HaReport.EventInfo(
+                        Instant.ofEpochMilli(all.lastMillis()),
+                        HaReport.EventKind.TASK_INTERRUPTED,
+                        node.id(),
+                        OneLine.of(text, MAX_TEXT_LENGTH),
+                        added));
+            }
+        });
+    }
+
     /**
      * Adds an event. Identical consecutive events, such as a thousand reassigned tasks of one node, are merged into
      * one. So are all identical changes of routing, because a task that mostly fails causes them every few seconds.
@@ -216,7 +267,11 @@ public final class RecentEvents implements ClusterListener {
             count += last.count();
             events.removeLastOccurrence(last);
         }
-        events.addLast(new HaReport.EventInfo(clock.instant(), kind, node, line, count));
+        append(new HaReport.EventInfo(clock.instant(), kind, node, line, count));
+    }
+
+    private void append(HaReport.EventInfo event) {
+        events.addLast(event);
         if (events.size() > MAX_EVENTS) {
             events.removeFirst();
         }

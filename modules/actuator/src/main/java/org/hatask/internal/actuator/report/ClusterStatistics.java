@@ -9,6 +9,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.hatask.internal.actuator.report.HaReport.TaskOnNode;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,14 @@ public record ClusterStatistics(Map<String, NodeStatistics> nodes) {
     HaReport.@Nullable CallTotals totalsOf(String node) {
         NodeStatistics statistics = nodes.get(node);
         return statistics == null ? null : totals(List.of(statistics));
+    }
+
+    /** Returns the progress of the node's current drain, or null if the node has not reported any that agrees with the view. */
+    @Nullable
+    DrainProgress drainOf(Node node, ClusterView view) {
+        NodeStatistics statistics = nodes.get(node.id());
+        DrainProgress drain = statistics == null ? null : statistics.drain();
+        return drain != null && drain.agreesWith(view, node) ? drain : null;
     }
 
     private static HaReport.CallTotals totals(Collection<NodeStatistics> selected) {

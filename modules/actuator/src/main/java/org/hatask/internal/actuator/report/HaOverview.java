@@ -2,7 +2,6 @@ package org.hatask.internal.actuator.report;
 
 import java.util.List;
 import java.util.Map;
-import org.hatask.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,13 +29,13 @@ public record HaOverview(
     }
 
     /** The node that serves the request. */
-    public record NodeOverview(String id, Role role, String state) {}
+    public record NodeOverview(String id, HaReport.NodeRole role, String state) {}
 
     /** The master in the view of this node. */
     public record MasterOverview(String id, long epoch) {}
 
     /** A member of the cluster. */
-    public record MemberOverview(String id, Role role, String state, HealthOverview health) {}
+    public record MemberOverview(String id, HaReport.NodeRole role, String state, HealthOverview health) {}
 
     /** A member's health without the reason, which may quote an error. */
     public record HealthOverview(HaReport.HealthStatus status) {}

@@ -14,6 +14,7 @@ import java.util.Set;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.HistoryEntry;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
 import org.hatask.internal.health.BreakerStatus;
@@ -230,9 +231,42 @@ public record HaReport(
      * @param uri the node's address
      * @param since the start time of the process
      * @param inFlight the attempts that are running or queued on the node
+     * @param safeToStop whether the node is drained, and has no {@link RemainingWork}
      */
     public record OwnNode(
-            String id, String incarnation, Role role, String state, URI uri, Instant since, int inFlight) {}
+            String id,
+            String incarnation,
+            NodeRole role,
+            String state,
+            URI uri,
+            Instant since,
+            int inFlight,
+            boolean safeToStop) {}
+
+    /** The role of a node. With {@code primary-backup}, the primary is the master, and the backups are the workers. */
+    public enum NodeRole {
+        MASTER,
+        WORKER,
+        CLIENT;
+
+        public static NodeRole of(Node node, boolean isMaster) {
+            return isMaster ? MASTER : node.isClient() ? CLIENT : WORKER;
+        }
+    }
+
+    /**
+     * What keeps a drained node from being safe to stop. Calls of {@code ALL} tasks do not count. Nodes exchange this record as JSON.
+     *
+     * @param tasks the tasks that are running or queued on the node, or that the node has claimed and whose outcome is not stored
+     * @param calls the unfinished direct calls that the node has made before its drain, which would end with the node
+     * @param master whether the node is master of the cluster
+     * @param partitions the partitions of groups that the node owns, or that are being handed over to it
+     * @param components the {@code @MasterOnly} beans that have not stopped
+     */
+    public record RemainingWork(int tasks, int calls, boolean master, long partitions, long components) {
+
+        public static final RemainingWork NONE = new RemainingWork(0, 0, false, 0, 0);
+    }
 
     /**
      * The master of the cluster.
@@ -366,6 +400,8 @@ public record HaReport(
      * @param leads the number of owned partitions by group; omitted if empty
      * @param state the state that the member has published
      * @param drained the operator command that drained the member, or null
+     * @param safeToStop whether the member is drained, and has just reported that nothing remains
+     * @param remaining what remains on a drained member; null if the member is not drained, or if this node has no current report from it
      * @param health the member's health according to this node's failure detection
      * @param masterEligible whether the member may become master
      * @param acceptsTasks whether the member executes tasks
@@ -388,10 +424,12 @@ public record HaReport(
             @Nullable String version,
             URI uri,
             Instant since,
-            Role role,
+            NodeRole role,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Integer> leads,
             String state,
             @Nullable DrainCommand drained,
+            boolean safeToStop,
+            @Nullable RemainingWork remaining,
             HealthInfo health,
             boolean masterEligible,
             boolean acceptsTasks,
@@ -496,12 +534,14 @@ public record HaReport(
         STATE,
         MASTER,
         NO_MASTER,
-        /** A node became unreachable, or reachable again. */
+        /** A node became unreachable or reachable again, or the status started or stopped blaming a node. */
         HEALTH,
         /** Work started or stopped avoiding a node, because of its marks or its circuit breaker. */
         ROUTING,
         /** A durable task was reassigned from a lost node. */
-        TASK_MOVED
+        TASK_MOVED,
+        /** A node interrupted a running task, because its mastership ended, for example in a drain. */
+        TASK_INTERRUPTED
     }
 
     /** How often the effects of one call of a task can happen. */

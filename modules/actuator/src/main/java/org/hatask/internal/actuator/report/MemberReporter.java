@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import org.hatask.Role;
 import org.hatask.internal.actuator.report.HaReport.HealthInfo;
 import org.hatask.internal.actuator.report.HaReport.HealthStatus;
 import org.hatask.internal.cluster.ClusterView;
@@ -64,17 +63,21 @@ public record MemberReporter(Supplier<TaskRegistry> registry, LinkTransport tran
             List<VisibleMark> findings) {
         NodeReport report = node.isSameProcessAs(view.self()) ? transport.report() : lastReport(node, links);
         List<RunningTask> running = report == null ? null : running(report);
+        HealthInfo nodeHealth = health(node, findings);
+        DrainProgress drain = nodeHealth.status() == HealthStatus.UNREACHABLE ? null : statistics.drainOf(node, view);
         return new HaReport.MemberInfo(
                 node.id(),
                 node.incarnation(),
                 node.version(),
                 node.uri(),
                 node.startedAt(),
-                view.isMaster(node) ? Role.MASTER : Role.WORKER,
+                HaReport.NodeRole.of(node, view.isMaster(node)),
                 partitionCountsByGroup,
                 node.state().name(),
                 view.commands().drained().get(node.id()),
-                health(node, findings),
+                drain != null && drain.safeToStop(),
+                drain == null ? null : drain.remaining(),
+                nodeHealth,
                 node.masterEligible() && !node.isClient(),
                 node.acceptsTasks(),
                 node.isClient(),

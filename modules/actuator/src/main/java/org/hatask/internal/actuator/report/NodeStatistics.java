@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.report;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.TaskStatistics;
+import org.hatask.internal.execute.RunningAttempts.Interruptions;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.masteronly.ComponentStatus;
 import org.jspecify.annotations.Nullable;
@@ -24,12 +26,16 @@ import org.jspecify.annotations.Nullable;
  * @param tasks the statistics by name of the tasks that the node has called or executed
  * @param blocked the node's calls that are waiting for a free slot, or for a node that may execute them, such as a new master
  * @param components the states of the node's {@code @MasterOnly} beans
+ * @param interruptions the running tasks that the end of a mastership has interrupted, by name
+ * @param drain null unless the node has read that it is drained. An older version never sends it
  */
 public record NodeStatistics(
         int queued,
         Map<String, HaReport.TaskOnNode> tasks,
         List<HaReport.BlockedCallsInfo> blocked,
-        List<ComponentOnNode> components) {
+        List<ComponentOnNode> components,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Interruptions> interruptions,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable DrainProgress drain) {
 
     /** A {@link ComponentStatus} on the wire. The state is text, because a newer node may have further states. */
     public record ComponentOnNode(
@@ -70,6 +76,7 @@ public record NodeStatistics(
         tasks = Map.copyOf(tasks);
         blocked = List.copyOf(blocked);
         components = components == null ? List.of() : List.copyOf(components);
+        interruptions = interruptions == null ? Map.of() : Map.copyOf(interruptions);
         if (!tasks.values().stream().allMatch(task -> task.perSecond() >= 0 && task.perSecond() <= task.calls())) {
             throw new IllegalArgumentException("The call rate of a task must be between 0 and its number of calls");
         }
@@ -80,7 +87,8 @@ public record NodeStatistics(
             TaskRegistry registry,
             Dispatcher dispatcher,
             TaskExecutor executor,
-            List<ComponentOnNode> components) {
+            List<ComponentOnNode> components,
+            @Nullable DrainProgress drain) {
         Map<String, HaReport.TaskOnNode> tasks = new HashMap<>();
         List<HaReport.BlockedCallsInfo> blocked = new ArrayList<>();
         for (TaskDefinition task : registry.all()) {
@@ -107,7 +115,8 @@ public record NodeStatistics(
                         task.name(), node, waiting.calls(), waiting.longest().toMillis(), waiting.reason()));
             }
         }
-        return new NodeStatistics(executor.queued(), tasks, blocked, components);
+        return new NodeStatistics(
+                executor.queued(), tasks, blocked, components, executor.attempts().interruptions(), drain);
     }
 
     /** Converts to milliseconds with three decimal places. */

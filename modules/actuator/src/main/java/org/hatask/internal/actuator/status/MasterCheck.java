@@ -25,7 +25,7 @@ final class MasterCheck implements Check {
         Finding problem = masterProblem(input);
         if (problem != null) {
             found.add(problem.blocking(
-                    input.noStoredRoleHasANode()
+                    input.noStoredRoleHasALivingNode()
                             ? Set.of(TaskCategory.MASTER, TaskCategory.DURABLE)
                             : Set.of(TaskCategory.MASTER)));
         }

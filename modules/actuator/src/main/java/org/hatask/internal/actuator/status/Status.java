@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.hatask.internal.actuator.report.HaReport;
@@ -18,14 +19,20 @@ import org.hatask.internal.cluster.Diagnosis;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one evaluation. The level, the summary and the report are derived here, and only from the findings.
+ * The result of one evaluation. The level, the summary and the report are derived here. The level depends only on the findings.
  *
  * @param categories the categories of tasks that the application has
  * @param findings all findings with their start times, in the order of the report
  * @param phase the phase of this node
  * @param diagnosis the table behind the findings about failing tasks and nodes
+ * @param sickNodesInUse the ids of the nodes that a finding blames, and whose work no other node takes
  */
-public record Status(Set<TaskCategory> categories, List<Finding> findings, NodePhase phase, Diagnosis diagnosis) {
+public record Status(
+        Set<TaskCategory> categories,
+        List<Finding> findings,
+        NodePhase phase,
+        Diagnosis diagnosis,
+        Set<String> sickNodesInUse) {
 
     /** Returns false while this node reports only its own concerns. */
     public boolean isComplete() {
@@ -47,11 +54,12 @@ public record Status(Set<TaskCategory> categories, List<Finding> findings, NodeP
                 categories,
                 findings.stream().filter(finding -> finding.isOwn(self)).toList(),
                 phase,
-                diagnosis);
+                diagnosis,
+                sickNodesInUse);
         Set<TaskCategory> known = categories.stream()
                 .filter(category -> own.blocks(category) || !blocks(category))
                 .collect(Collectors.toSet());
-        return new Status(known, own.findings, phase, diagnosis);
+        return new Status(known, own.findings, phase, diagnosis, sickNodesInUse);
     }
 
     public HaReport.ClusterStatus toReport() {
@@ -95,6 +103,11 @@ public record Status(Set<TaskCategory> categories, List<Finding> findings, NodeP
         if (!isComplete()) {
             return "This node " + phase.explanation();
         }
+        if (!sickNodesInUse.isEmpty()) {
+            return "Tasks may fail, because they must run on the unhealthy "
+                    + (sickNodesInUse.size() == 1 ? "node " : "nodes ")
+                    + String.join(", ", new TreeSet<>(sickNodesInUse));
+        }
         if (has(finding -> finding.cause() == Cause.MISSING_LABEL)) {
             return "Tasks that require a missing label cannot run";
         }
@@ -117,9 +130,20 @@ public record Status(Set<TaskCategory> categories, List<Finding> findings, NodeP
         if (has(Finding::holdsUpWork)) {
             return "Some work waits or fails, other tasks can run";
         }
-        return callsFail
-                ? "The cluster can run all tasks, but some direct calls from this node fail"
+        if (callsFail) {
+            return "The cluster can run all tasks, but some direct calls from this node fail";
+        }
+        return diagnosis.accounts().stream().anyMatch(Status::isBeginningToFail)
+                ? "Tasks can start, but the latest attempts of some have failed"
                 : "All tasks can run";
+    }
+
+    /** Returns whether a task fails, but not yet long enough for a concern. */
+    private static boolean isBeginningToFail(Diagnosis.Account account) {
+        return account.owner().node() == null
+                && account.state() == Diagnosis.State.SUSPECT
+                && account.points() > 0
+                && !account.falling();
     }
 
     public boolean has(Predicate<Finding> condition) {

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 
 /**
@@ -40,7 +41,10 @@ public final class StatusEvaluator {
                 .map(finding -> withAge(finding, Objects.requireNonNull(firstSeen.get(finding.id())), input))
                 .sorted(Comparator.comparing(StatusEvaluator::rank).reversed())
                 .toList();
-        Status status = new Status(input.categories(), findings, input.phase(), input.diagnosis());
+        Set<String> sickNodesInUse = input.withoutAlternative(node -> findings.stream()
+                .filter(finding -> finding.runbook() == Runbook.NODE_SICK && finding.severity() != Severity.INFO)
+                .anyMatch(finding -> node.equals(finding.node())));
+        Status status = new Status(input.categories(), findings, input.phase(), input.diagnosis(), sickNodesInUse);
         return status.isComplete() ? status : status.ownPart(input.self().id());
     }
 

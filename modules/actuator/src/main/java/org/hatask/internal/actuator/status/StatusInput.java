@@ -5,6 +5,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.hatask.Role;
 import org.hatask.internal.actuator.report.HaReport;
 import org.hatask.internal.actuator.report.HaReport.TaskCategory;
@@ -181,9 +183,9 @@ public record StatusInput(
                 && !hasComponents();
     }
 
-    /** Returns whether the member only calls tasks, and is no one-off command, which has neither a web server nor a link port. */
+    /** Returns whether the member only calls tasks, and is no one-off command of the workers' jar, which has neither a web server nor a link port. */
     private static boolean isLastingCaller(HaReport.MemberInfo node) {
-        return !node.acceptsTasks() && (node.uri().getPort() >= 0 || node.links() == NodeLinks.BOTH);
+        return node.client() || (!node.acceptsTasks() && (node.uri().getPort() >= 0 || node.links() == NodeLinks.BOTH));
     }
 
     /** Returns whether the nodes can replace a master without an operator. */
@@ -201,16 +203,43 @@ public record StatusInput(
 
     /** A node claims stored tasks from the store, so reachability does not matter. */
     boolean hasNodeForStoredTasks(Role role) {
-        return members.stream()
-                .anyMatch(node -> role == Role.MASTER
-                        ? (masterless == null && hasRole(node, role))
-                                || !node.leads().isEmpty()
-                        : node.acceptsTasks() && node.state().equals("UP") && hasRole(node, role));
+        return members.stream().anyMatch(node -> claimsTasks(node, role));
+    }
+
+    private boolean claimsTasks(HaReport.MemberInfo node, Role role) {
+        return role == Role.MASTER
+                ? (masterless == null && hasRole(node, role)) || !node.leads().isEmpty()
+                : node.acceptsTasks() && node.state().equals("UP") && hasRole(node, role);
     }
 
     /** Returns whether the application has stored tasks, and none of them can run for lack of a node. */
     boolean noStoredRoleHasANode() {
         return !storedRoles.isEmpty() && storedRoles.stream().noneMatch(this::hasNodeForStoredTasks);
+    }
+
+    /** Acts like {@link #noStoredRoleHasANode}, but leaves out the members that seem dead and whose session has not expired yet. */
+    boolean noStoredRoleHasALivingNode() {
+        return !storedRoles.isEmpty()
+                && members.stream()
+                        .filter(node -> !seemsDead(node))
+                        .noneMatch(node -> storedRoles.stream().anyMatch(role -> claimsTasks(node, role)));
+    }
+
+    private boolean seemsDead(HaReport.MemberInfo node) {
+        LinkProblem link = linkProblem(node);
+        return isUnreachable(node) && (link == null || link.certainty() != LinkProblem.Certainty.ALIVE);
+    }
+
+    /** Returns the ids of the sick members that get work nevertheless, because they are masters, or because no healthy node is available. */
+    Set<String> withoutAlternative(Predicate<String> isSick) {
+        boolean allAreSick = members.stream().filter(this::isAvailable).allMatch(node -> isSick.test(node.id()));
+        return members.stream()
+                .filter(node -> (isMaster(node) && needsMaster())
+                        || !node.leads().isEmpty()
+                        || (allAreSick && isAvailable(node)))
+                .map(HaReport.MemberInfo::id)
+                .filter(isSick)
+                .collect(Collectors.toSet());
     }
 
     private boolean hasRole(HaReport.MemberInfo node, Role role) {

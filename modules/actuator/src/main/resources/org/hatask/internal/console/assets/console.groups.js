@@ -11,6 +11,7 @@ import {
   folded,
   link,
   longCell,
+  notKnown,
   pages,
   percent,
   rowHeader,
@@ -23,6 +24,21 @@ import { moment, number } from './console.text.js';
 
 const PAGE = 50;
 const COMPONENT_TONES = { RUNNING: 'ok', STARTING: 'info', STOPPING: 'info', STANDBY: 'warn', UNKNOWN: 'warn' };
+
+/** States what a hand-over does to the running tasks of the former master. */
+export const HAND_OVER =
+  'MASTER tasks that do not finish in time are interrupted, by default after 12 to 20 seconds. ' +
+  'Stored tasks then start again on the next master, unless they have onNodeLoss = FAIL.';
+
+/** Describes how a promoted node gets the mastership, given the member that holds it now. */
+export function takeOver(master) {
+  if (!master) {
+    return 'It replaces no running node.';
+  }
+  return master.health.status === 'UNREACHABLE'
+    ? `${master.id} cannot be reached. If it has failed, the change must wait until its session has expired.`
+    : `${master.id} hands over. ${HAND_OVER}`;
+}
 
 /** Renders the groups: first those without a master, then those with the most recent change. */
 export function groups(report, now) {
@@ -145,17 +161,17 @@ function groupCommands({ name, partitions, masters, drained = [] }, members, par
       forNodes(
         'Promote',
         eligible.filter(id => !owners.includes(id)),
-        `The node becomes master of the ${kind}. The current master hands over gracefully.` +
+        `The node becomes master of the ${kind}. ${takeOver(members.find(({ id }) => owners.includes(id)))}` +
           (partition ? ' Another partition may move too, so that the nodes keep even shares.' : ''),
         seenEpoch,
       ),
-      forNodes('Demote', replaceable(owners), `Another node becomes master of the ${kind}.`, seenEpoch),
+      forNodes('Demote', replaceable(owners), `Another node becomes master of the ${kind}. ${HAND_OVER}`, seenEpoch),
     ],
     !partition && [
       forNodes(
         'Drain',
         replaceable(eligible),
-        'The node is not master of the group until you resume it, also after a restart.',
+        `The node is not master of the group until you resume it, also after a restart. ${HAND_OVER}`,
       ),
       forNodes('Resume', drained, 'The node may be master of the group again.'),
     ],
@@ -169,7 +185,10 @@ export const groupView = {
   load: ({ name }) => read(`/groups/${encodeURIComponent(name)}`),
   render({ report, params, data, now }) {
     const group = report.groups?.find(({ name }) => name === params.name);
-    return group ? data && partitionList(group, data, report, params, now) : empty('There is no such group.');
+    if (group) {
+      return data && partitionList(group, data, report, params, now);
+    }
+    return report.members.length === 0 ? notKnown('The groups are') : empty('There is no such group.');
   },
 };
 

@@ -2,7 +2,7 @@
 
 import { actionCell, command, commandsColumn, isConnected } from './console.commands.js';
 import { h } from './console.dom.js';
-import { components, groups } from './console.groups.js';
+import { components, groups, HAND_OVER, takeOver } from './console.groups.js';
 import {
   badge,
   cell,
@@ -12,18 +12,20 @@ import {
   folded,
   longCell,
   meter,
+  notKnown,
   rowHeader,
   section,
   table,
   unknown,
 } from './console.parts.js';
 import { url } from './console.route.js';
-import { duration, megabytes, moment, number, rate, since } from './console.text.js';
+import { duration, megabytes, moment, number, plural, rate, since } from './console.text.js';
 import { mastership, timeline } from './console.timeline.js';
 
 const CHANGES_SHOWN = 5;
 const TASKS_NAMED = 3;
 const DEPARTURE_TEXT = { IN_ORDER: ', gracefully', VANISHED: ', unexpectedly' };
+const BACKUP_ROLES = { MASTER: 'PRIMARY', WORKER: 'BACKUP' };
 const HEALTH_TONES = {
   UP: 'ok',
   OVERLOADED: 'info',
@@ -61,7 +63,41 @@ function membersNote(report, now) {
   return `${report.architecture.executes}. ${lossesNote(report, now)}.${commandsColumn && !isConnected(report) ? ' This node is not connected to the cluster, so it offers no commands here.' : ''}`;
 }
 
+/** Returns the name of the master's role in this topology. */
+export function masterWord({ topology }) {
+  return topology === 'primary-backup' ? 'primary' : 'master';
+}
+
+/** Returns the reachable members that may be master. */
+export function candidates({ members: all }) {
+  return all.filter(
+    node => node.state === 'UP' && node.masterEligible && node.acceptsTasks && node.health.status !== 'UNREACHABLE',
+  );
+}
+
+/** Returns a sentence that says whether a drained member is safe to stop, or what remains. */
+export function drainProgress({ safeToStop, remaining }, report) {
+  if (safeToStop) {
+    return 'Safe to stop';
+  }
+  if (!remaining) {
+    return 'Whether it is safe to stop is not known at present';
+  }
+  const { master, partitions, components: beans, tasks, calls } = remaining;
+  const parts = [
+    master && `is ${masterWord(report)}`,
+    partitions > 0 && `owns ${plural(partitions, 'partition', 'partitions')}`,
+    beans > 0 && `runs ${plural(beans, 'component', 'components')}`,
+    tasks > 0 && `has ${plural(tasks, 'unfinished task', 'unfinished tasks')}`,
+    calls > 0 && `waits for ${plural(calls, 'call', 'calls')} of its own`,
+  ].filter(Boolean);
+  return `Not safe to stop yet: it ${new Intl.ListFormat('en').format(parts) || 'has work'}`;
+}
+
 function members(report, now) {
+  if (report.members.length === 0) {
+    return notKnown('The members are');
+  }
   const hasReasons = report.members.some(node => reason(node, now));
   const rows = report.members.map(node =>
     memberRow(
@@ -112,6 +148,9 @@ function members(report, now) {
 
 /** Renders the short table of members for the overview. */
 export function membersInBrief(report, now) {
+  if (report.members.length === 0) {
+    return notKnown('The members are');
+  }
   return table(
     'Nodes',
     ['Node', 'Role', 'State', '#Executed', '#In flight'],
@@ -124,7 +163,8 @@ export function membersInBrief(report, now) {
 
 function memberRow(node, report, ...cells) {
   const isSelf = node.id === report.node.id;
-  const role = node.client ? 'CLIENT' : roleOf(node, report);
+  const role = roleOf(node, report);
+  const mayBePrimary = masterWord(report) === 'primary' && node.masterEligible && node.acceptsTasks;
   const details = [
     node.version && `version ${node.version}`,
     node.zone && `zone ${node.zone}`,
@@ -143,7 +183,7 @@ function memberRow(node, report, ...cells) {
     ),
     cell(
       'Role',
-      h('span', { class: `role ${role.toLowerCase()}` }, role),
+      h('span', { class: `role ${role.toLowerCase()}` }, (mayBePrimary && BACKUP_ROLES[role]) || role),
       !node.acceptsTasks && h('small', null, 'only calls'),
       ownedGroups(node.leads),
     ),
@@ -194,14 +234,19 @@ function departedRow(node, now, columns, ...cells) {
   );
 }
 
-function condition(node, report) {
+function healthOf(node, report) {
   // A healthy node can get the mark FAILING, or be SLOW by chance. Both are faults only if the status blames the node.
   const isBlamed = report.status.concerns.some(concern => concern.runbook === 'node-sick' && concern.node === node.id);
-  const status = ['FAILING', 'SLOW'].includes(node.health.status) && !isBlamed ? 'AVOIDED' : node.health.status;
+  return ['FAILING', 'SLOW'].includes(node.health.status) && !isBlamed ? 'AVOIDED' : node.health.status;
+}
+
+function condition(node, report) {
+  const status = healthOf(node, report);
   const kind = HEALTH_TONES[status] ?? 'warn';
   return [
     node.state !== 'UP' && badge('warn', node.state),
     (node.state === 'UP' || status !== 'UP') && badge(kind, status),
+    node.drained && h('small', null, drainProgress(node, report)),
   ];
 }
 
@@ -243,6 +288,7 @@ function nodeCommands(node, report) {
   const { master, appointed, architecture, members: all } = report;
   const isMaster = roleOf(node, report) === 'MASTER';
   const isManual = architecture.election === 'manual';
+  const word = masterWord(report);
   const others = all.filter(other => other.id !== node.id && other.state === 'UP' && other.acceptsTasks);
   const hasSuccessor = others.some(other => other.masterEligible);
   const mustStayMaster = isManual ? appointed?.node === node.id : isMaster && !hasSuccessor;
@@ -254,17 +300,16 @@ function nodeCommands(node, report) {
       nodeCommand(
         'Promote',
         node,
-        `The node becomes master. ${master ? `${master.id} hands over gracefully.` : 'There is no master now.'}`,
-        master?.epoch,
-        promoteWarning(node, report),
+        `The node becomes ${word}. ${takeOver(all.find(({ id }) => id === master?.id))}`,
+        { epoch: master?.epoch, warnings: [healthWarning(node, report), promoteWarning(node, report)] },
       ),
     isMaster &&
       (isManual || hasSuccessor) &&
       nodeCommand(
         'Demote',
         node,
-        `The node stops being master, and ${isManual ? 'there is no master until a node is promoted' : 'another node is elected'}.`,
-        master?.epoch,
+        `The node stops being ${word}, and ${isManual ? `there is no ${word} until a node is promoted` : 'another node is elected'}. ${HAND_OVER}`,
+        { epoch: master?.epoch },
       ),
     node.state === 'UP' &&
       others.length > 0 &&
@@ -272,13 +317,38 @@ function nodeCommands(node, report) {
       nodeCommand(
         'Drain',
         node,
-        'The node finishes its running tasks and gets no new ones, except calls that go to every node. ' +
-          'It is not master, and its readiness probe fails. This lasts until you resume the node, also after a restart.',
-        undefined,
-        drainWarning(node, report),
+        'The node gets no new tasks, except calls that go to every node, and its readiness probe fails. ' +
+          (isMaster || node.leads
+            ? `It hands over its masterships. ${HAND_OVER} Its other tasks can finish. `
+            : `It finishes its running tasks, and does not become ${word}. `) +
+          'This lasts until you resume the node, also after a restart.',
+        {
+          warnings: [drainWarning(node, report), lastSpareWarning(node, report)],
+          resultLink: () => 'Before you stop the node, wait until its state says "Safe to stop".',
+        },
       ),
     node.state === 'DRAINED' && nodeCommand('Resume', node, 'The node is no longer drained, so it gets tasks again.'),
   ];
+}
+
+function healthWarning(node, report) {
+  const status = healthOf(node, report);
+  const { reason: why } = node.health;
+  return (
+    !['UP', 'OVERLOADED'].includes(status) &&
+    `${node.id} is ${status}${why ? ` (${why})` : ''}, so the tasks that move there may fail.`
+  );
+}
+
+/** Warns if the drain leaves only one node that can be master. */
+function lastSpareWarning(node, report) {
+  const all = candidates(report);
+  const word = masterWord(report);
+  return (
+    all.some(({ id }) => id === node.id) &&
+    all.length <= 2 &&
+    `no ${word === 'primary' ? 'backup' : 'node'} is left to take over if the ${word} fails.`
+  );
 }
 
 /** Names the WORKER tasks that only this node executes, and that the present master could not execute as a worker. */
@@ -314,24 +384,22 @@ function strandedWarning(stranded, condition) {
   const rest = stranded.length > names.length ? ` and ${number(stranded.length - names.length)} more` : '';
   return (
     stranded.length > 0 &&
-    h(
-      'b',
-      { class: 'failed' },
-      `Warning: ${condition}no node is left to execute ${names.join(', ')}${rest}. ` +
-        'Calls fail and stored tasks wait until you start or resume a node.',
-    )
+    `${condition}no node is left to execute ${names.join(', ')}${rest}. ` +
+      'Calls fail and stored tasks wait until you start or resume a node.'
   );
 }
 
 /** Renders a command for a node. With an epoch, the command is refused if the master has changed in the meantime. */
-function nodeCommand(verb, { id }, effect, epoch, detail) {
-  return command({ verb, subject: id, effect, detail, body: () => ({ node: id, epoch }) });
+function nodeCommand(verb, { id }, effect, { epoch, warnings = [], resultLink } = {}) {
+  const texts = warnings.filter(Boolean).map(text => `Warning: ${text}`);
+  const detail = texts.length > 0 && h('b', { class: 'failed' }, texts.join(' '));
+  return command({ verb, subject: id, effect, detail, resultLink, body: () => ({ node: id, epoch }) });
 }
 
 function masters(report, now, span) {
   const history = mastership(report, now);
   const note =
-    `When the master fails: ${report.architecture.whenTheMasterFails}.${appointment(report.appointed, now)}` +
+    `When the ${masterWord(report)} fails: ${report.architecture.whenTheMasterFails}.${appointment(report.appointed, now)}` +
     (report.groups ? ' A dot marks an assignment of groups to a node.' : '');
   return section(
     { id: 'mastership', title: 'Mastership', note },

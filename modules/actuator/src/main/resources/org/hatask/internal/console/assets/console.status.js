@@ -1,6 +1,7 @@
 // Renders the status line and the concerns, which every view shows.
 
 import { $, h, show } from './console.dom.js';
+import { candidates, drainProgress, masterWord } from './console.nodes.js';
 import { link } from './console.parts.js';
 import { batchUrl, failuresUrl, scheduleUrl, taskUrl, url } from './console.route.js';
 import { duration, moment, plural, since } from './console.text.js';
@@ -28,7 +29,7 @@ export function showStatus({ report, receivedAt, problem }) {
     line(report.status.level, summary(report, now));
   }
   if (report) {
-    show($('concerns'), items(report.status.concerns, now));
+    show($('concerns'), items(concernsWithProgress(report), now));
     $('concerns').dataset.level = report.status.level;
     $('concerns').hidden = report.status.concerns.length === 0;
     show($('age'), `${report.node.id} · ${isOld ? 'no response' : 'refreshed every second'}`);
@@ -42,16 +43,34 @@ function line(level, text) {
   show($('summary'), text);
 }
 
-function summary({ status, master, members }, now) {
+function summary(report, now) {
+  const { status, master } = report;
   const lasting = start => `since ${moment(start, now)} (${since(start, now)})`;
   const overall = status.summary + (status.since ? ` · ${lasting(status.since)}` : '');
   if (status.level === 'OUTAGE' || !master) {
     return overall;
   }
-  const mastership = `${master.id} is master in epoch ${master.epoch}`;
+  const mastership = `${master.id} is ${masterWord(report)} in epoch ${master.epoch}`;
   return status.level === 'OK'
-    ? `${mastership} ${lasting(master.since)} · ${plural(members.length, 'node', 'nodes')}`
+    ? `${mastership} ${lasting(master.since)} · ${size(report)}`
     : `${overall} · ${mastership}`;
+}
+
+function size(report) {
+  if (masterWord(report) !== 'primary') {
+    return plural(report.members.length, 'node', 'nodes');
+  }
+  const backups = candidates(report).filter(({ id }) => id !== report.master.id).length;
+  return backups === 0 ? 'no backup can take over' : plural(backups, 'backup', 'backups');
+}
+
+/** Returns the concerns. Those about a drained member also say whether it is safe to stop. */
+function concernsWithProgress(report) {
+  return report.status.concerns.map(concern => {
+    const member = concern.runbook === 'node-drained' && report.members.find(({ id }) => id === concern.node);
+    const isItsDrain = member?.drained && member.drained.at === concern.since;
+    return isItsDrain ? { ...concern, progress: drainProgress(member, report) } : concern;
+  });
 }
 
 /** Renders the concerns. Those with the same remedy become one list, and so do those about failures of tasks. */
@@ -104,6 +123,7 @@ function item(concern, now, remedy, linked = concern) {
     concern.node && [h('b', null, concern.node), ' '],
     concern.text,
     concern.since && h('span', { class: 'since' }, ` (for ${since(concern.since, now)})`),
+    concern.progress && `. ${concern.progress}.`,
     remedy && h('span', { class: 'remedy' }, `. ${remedy}.`),
     ' ',
     subjectLink(linked),

@@ -96,7 +96,7 @@ class AlertSenderTest {
     }
 
     private void during(int seconds, Finding... findings) throws Exception {
-        Status status = new Status(Set.of(), List.of(findings), NodePhase.RUNNING, Diagnosis.NONE);
+        Status status = new Status(Set.of(), List.of(findings), NodePhase.RUNNING, Diagnosis.NONE, Set.of());
         for (int end = second.get() + seconds; second.get() < end; second.addAndGet(5)) {
             sender.onStatus(status);
             ((Future<?>) ReflectionTestUtils.getField(sender, "lastCheck")).get();
@@ -145,7 +145,7 @@ class AlertSenderTest {
         chat.createContext("/", _ -> posted.countDown());
         Finding mail = failed("mail", "no mailbox");
         during(30, mail);
-        sender.onStatus(new Status(Set.of(), List.of(mail), NodePhase.RUNNING, Diagnosis.NONE));
+        sender.onStatus(new Status(Set.of(), List.of(mail), NodePhase.RUNNING, Diagnosis.NONE, Set.of()));
         posted.await();
         HttpClient client = (HttpClient) ReflectionTestUtils.getField(sender, "http");
 

@@ -84,7 +84,7 @@ class PartitionAlertsTest {
                                                     : zoneOf.applyAsInt(node) + zoneOf.applyAsInt(peer) == 1)))
                             .mapToObj(peer -> unreachable(peer, peer == 0 && node != 0))
                             .toList();
-                    Status status = new Status(Set.of(), findings, NodePhase.RUNNING, Diagnosis.NONE);
+                    Status status = new Status(Set.of(), findings, NodePhase.RUNNING, Diagnosis.NONE, Set.of());
                     List<Alert> alerts = queue.update(status, members.get(node), List.copyOf(members), clock.now());
                     if (!alerts.isEmpty()) {
                         messages.add(alerts);

@@ -346,7 +346,7 @@ final class SimulatedMember {
     HaReport.OwnNode ownNode() {
         Node self = view.self();
         return new HaReport.OwnNode(
-                id, self.incarnation(), roleOf(self), self.state().name(), self.uri(), self.startedAt(), 0);
+                id, self.incarnation(), roleOf(self), self.state().name(), self.uri(), self.startedAt(), 0, false);
     }
 
     HaReport.@Nullable MasterInfo masterInfo() {
@@ -373,6 +373,8 @@ final class SimulatedMember {
                 Map.of(),
                 member.state().name(),
                 null,
+                false,
+                null,
                 health,
                 member.masterEligible(),
                 member.acceptsTasks(),
@@ -390,7 +392,7 @@ final class SimulatedMember {
                 null);
     }
 
-    private Role roleOf(Node member) {
-        return view.isMaster(member) ? Role.MASTER : Role.WORKER;
+    private HaReport.NodeRole roleOf(Node member) {
+        return HaReport.NodeRole.of(member, view.isMaster(member));
     }
 }

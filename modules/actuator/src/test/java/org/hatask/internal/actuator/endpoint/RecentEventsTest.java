@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.hatask.ConcernEvent.Severity;
 import org.hatask.HaNode;
 import org.hatask.NodeHealthChangedEvent;
 import org.hatask.NodeHealthChangedEvent.Status;
@@ -30,6 +31,8 @@ import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.execute.RunningAttempts.Interruptions;
+import org.hatask.internal.value.Events;
 import org.hatask.internal.value.NodeValue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -91,6 +94,40 @@ class RecentEventsTest {
                         "STATE n2 is about to stop",
                         "LEFT n2 shut down gracefully",
                         "NO_MASTER n1 is no longer master, epoch 1 has ended; there is no master");
+    }
+
+    private void concern(String id, String runbook, Severity severity, boolean ended) {
+        events.on(new Events.Concern(id, ended, severity, "n2", id, now, null, runbook, null, null, null, null, null));
+    }
+
+    @Test
+    void aNodeIsBlamedUntilItsLastWarningAboutSicknessHasEnded() {
+        concern("is OVERLOADED", "node-overloaded", Severity.WARNING, false);
+        concern("is UNFIT", "node-sick", Severity.WARNING, false);
+        concern("fails work", "node-sick", Severity.WARNING, false);
+        concern("is UNFIT", "node-sick", Severity.WARNING, true);
+        assertThat(recorded()).noneMatch(event -> event.contains("no longer"));
+        concern("fails work", "node-sick", Severity.INFO, false);
+        concern("fails work", "node-sick", Severity.INFO, true);
+
+        assertThat(recorded())
+                .filteredOn(event -> !event.startsWith("JOINED"))
+                .containsExactly(
+                        "HEALTH n2 was blamed by the status, because it is UNFIT",
+                        "HEALTH n2 was blamed by the status, because it fails work",
+                        "HEALTH n2 is no longer blamed by the status");
+    }
+
+    @Test
+    void eachInterruptionIsRecordedOnceAtItsOwnTime() {
+        for (int count : new int[] {2, 2, 1, 3}) {
+            long at = NOON.minusSeconds(10 - count).toEpochMilli();
+            events.recordInterruptions(n2, Map.of("report", new Interruptions(count, at)));
+        }
+
+        assertThat(events.events())
+                .map(event -> event.kind() + " " + event.count())
+                .containsExactly("TASK_INTERRUPTED 2", "TASK_INTERRUPTED 1", "JOINED 1", "JOINED 1");
     }
 
     private void assign(long epoch, List<PartitionState> accounts, List<PartitionState> imports) {

@@ -25,7 +25,9 @@ class StatisticsPollerTest {
             2,
             Map.of("price", new HaReport.TaskOnNode(7, 1.5, 1, 0, 3.0, 9.0, 4, 0, null)),
             List.of(),
-            List.of(new NodeStatistics.ComponentOnNode("feed", "", "FAILED", 7, "no route")));
+            List.of(new NodeStatistics.ComponentOnNode("feed", "", "FAILED", 7, "no route")),
+            Map.of(),
+            null);
     private static final List<Node> SIXTY = IntStream.range(0, 60)
             .mapToObj(i -> aNode("n" + i, "i" + i).at("http://h:1").build())
             .toList();

@@ -31,7 +31,7 @@ class OutageLogTest {
 
     private static Status status(Finding... findings) {
         return new Status(
-                Set.of(TaskCategory.MASTER, TaskCategory.WORKER), List.of(findings), NodePhase.RUNNING, Diagnosis.NONE);
+                Set.of(TaskCategory.MASTER, TaskCategory.WORKER), List.of(findings), NodePhase.RUNNING, Diagnosis.NONE, Set.of());
     }
 
     private void check(int times) {
@@ -104,7 +104,7 @@ class OutageLogTest {
     @Test
     void aStoppingNodeDoesNotEndTheConcernsThatItNoLongerReports(CapturedOutput output) {
         check(3);
-        status = new Status(Set.of(), List.of(), NodePhase.STOPPING, Diagnosis.NONE);
+        status = new Status(Set.of(), List.of(), NodePhase.STOPPING, Diagnosis.NONE, Set.of());
         check(1);
 
         assertThat(events).map(ConcernEvent::ended).containsExactly(false);

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.actuator.report.HaReport;
 import org.hatask.internal.actuator.report.HaReport.HealthStatus;
+import org.hatask.internal.actuator.report.HaReport.NodeRole;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.report.HaReport.StatusLevel;
 import org.hatask.internal.actuator.report.HaReport.TaskCategory;
@@ -36,6 +37,7 @@ import org.hatask.internal.durable.watch.Standstill;
 import org.hatask.internal.durable.watch.UnreadableWork;
 import org.hatask.internal.durable.watch.UnrunnableTasks;
 import org.hatask.internal.health.VisibleMark;
+import org.hatask.internal.link.LinkProblem;
 import org.hatask.support.Documentation;
 import org.junit.jupiter.api.Test;
 
@@ -43,7 +45,7 @@ class StatusEvaluatorTest {
 
     private static final Instant NOON = Instant.parse("2026-11-29T12:00:00Z");
     private static final URI ADDRESS = URI.create("http://n1");
-    private static final HaReport.OwnNode SELF = new HaReport.OwnNode("n1", "a", Role.MASTER, "UP", ADDRESS, NOON, 0);
+    private static final HaReport.OwnNode SELF = new HaReport.OwnNode("n1", "a", NodeRole.MASTER, "UP", ADDRESS, NOON, 0, false);
     private static final HaReport.HealthInfo HEALTHY = new HaReport.HealthInfo(HealthStatus.UP, null, NOON);
     private static final HaReport.HealthInfo LOST =
             new HaReport.HealthInfo(HealthStatus.UNREACHABLE, "connection refused", NOON);
@@ -89,6 +91,7 @@ class StatusEvaluatorTest {
     private List<String> missingImports = List.of();
     private Set<Role> roles = Set.of(Role.MASTER, Role.ANY);
     private Set<Role> storedRoles = Set.of();
+    private List<LinkProblem> linkProblems = List.of();
     private WorkerDemand demand = WorkerDemand.NONE;
     private Map<String, List<NodeStatistics.ComponentOnNode>> components = Map.of();
 
@@ -123,7 +126,7 @@ class StatusEvaluatorTest {
                 missingImports,
                 null,
                 durable,
-                List.of(),
+                linkProblems,
                 List.of(),
                 null));
     }
@@ -140,15 +143,17 @@ class StatusEvaluatorTest {
                 null,
                 ADDRESS,
                 NOON,
-                Role.WORKER,
+                NodeRole.WORKER,
                 leads,
                 state,
                 drained,
-                health,
-                !id.equals("web"),
-                !id.equals("web"),
                 false,
-                NodeLinks.BOTH,
+                null,
+                health,
+                id.startsWith("n"),
+                id.startsWith("n"),
+                id.equals("client"),
+                id.equals("client") || id.equals("command") ? NodeLinks.NONE : NodeLinks.BOTH,
                 null,
                 1,
                 null,
@@ -735,7 +740,7 @@ class StatusEvaluatorTest {
 
     @Test
     void aMasterThatIsNotAMemberIsAnOutageAndAJoiningNodeIsAWarning() {
-        self = new HaReport.OwnNode("n1", "a", Role.WORKER, "JOINING", ADDRESS, NOON, 0);
+        self = new HaReport.OwnNode("n1", "a", NodeRole.WORKER, "JOINING", ADDRESS, NOON, 0, false);
 
         HaReport.ClusterStatus status = evaluate(member("n1", "another", "UP", HEALTHY));
 
@@ -749,7 +754,7 @@ class StatusEvaluatorTest {
 
     @Test
     void aNodeThatHasNeverJoinedReportsOnlyItsOwnConcernsForThirtySeconds() {
-        self = new HaReport.OwnNode("n1", "a", Role.WORKER, "JOINING", ADDRESS, NOON, 0);
+        self = new HaReport.OwnNode("n1", "a", NodeRole.WORKER, "JOINING", ADDRESS, NOON, 0, false);
         master = null;
         connection = "LOST";
         joiningSince = now.minusSeconds(29);
@@ -819,6 +824,55 @@ class StatusEvaluatorTest {
 
         assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).summary())
                 .isEqualTo("MASTER and DURABLE tasks cannot run, ANY tasks can");
+    }
+
+    @Test
+    void theStoredTasksOfAnUnreachableMasterCanRunOnlyIfItIsKnownToBeAlive() {
+        roles = Set.of(Role.MASTER);
+        storedRoles = Set.of(Role.MASTER);
+        HaReport.MemberInfo[] members = {member("n1", "a", "UP", LOST), member("n2", "b", "UP", HEALTHY)};
+        assertThat(evaluate(members).summary()).isEqualTo("No task can run");
+
+        linkProblems = List.of(new LinkProblem("n1", "from n2", "Open the port", LinkProblem.Certainty.ALIVE, false));
+        assertThat(evaluate(members).summary()).isEqualTo("MASTER tasks cannot run, DURABLE tasks can");
+    }
+
+    private String summaryWithUnfit(String... ids) {
+        List<VisibleMark> marks = Stream.of(ids)
+                .map(id -> new VisibleMark(id, VisibleMark.Kind.UNFIT, null, "the disk is gone", NOON))
+                .toList();
+        failureDetection = new HaReport.FailureDetectionInfo(false, List.of(), List.of(), marks);
+        return evaluate(member("n1", "a", "UP", HEALTHY), member("n2", "b", "UP", HEALTHY))
+                .summary();
+    }
+
+    @Test
+    void theSummaryNamesTheSickNodesThatKeepTheirWork() {
+        assertThat(summaryWithUnfit("n2")).isEqualTo("All tasks can run");
+        assertThat(summaryWithUnfit("n1")).isEqualTo("Tasks may fail, because they must run on the unhealthy node n1");
+
+        roles = Set.of(Role.ANY);
+        assertThat(summaryWithUnfit("n1")).isEqualTo("All tasks can run");
+        assertThat(summaryWithUnfit("n1", "n2")).endsWith("on the unhealthy nodes n1, n2");
+    }
+
+    @Test
+    void aTaskThatBeginsToFailChangesOnlyTheSummary() {
+        diagnosis = new Diagnosis(List.of(new Diagnosis.Account(
+                Diagnosis.Owner.ofTask("book"), Diagnosis.State.SUSPECT, 3, 0, false, 0, "keeps failing", List.of())));
+
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
+
+        assertThat(status.summary()).isEqualTo("Tasks can start, but the latest attempts of some have failed");
+        assertThat(status.concerns()).isEmpty();
+    }
+
+    @Test
+    void aClientWithoutAnyPortMayWaitForWorkersButAOneOffCommandMayNot() {
+        scaleToZero();
+
+        assertThat(evaluate(member("client", "c", "UP", HEALTHY)).level()).isEqualTo(StatusLevel.OK);
+        assertThat(evaluate(member("command", "c", "UP", HEALTHY)).level()).isEqualTo(StatusLevel.OUTAGE);
     }
 
     @Test
