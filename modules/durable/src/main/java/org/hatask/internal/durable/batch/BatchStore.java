@@ -62,6 +62,9 @@ public interface BatchStore {
     /** Returns the ids of some inner batches that are unfinished or had an unresolved failure in their last check. */
     List<String> unresolvedInnerBatches(String batchId, int atMost);
 
+    /** Returns the ids of some inner batches of these batches: the {@linkplain #unresolvedInnerBatches unresolved} ones, or the others. */
+    List<String> innerBatches(List<String> batchIds, boolean resolved, int atMost);
+
     default boolean hasUnresolvedInnerBatches(String batchId) {
         return !unresolvedInnerBatches(batchId, 1).isEmpty();
     }

@@ -262,6 +262,15 @@ public interface TaskStore extends AutoCloseable {
      */
     Optional<TaskRecord> firstDue(String taskName);
 
+    /**
+     * Returns for each key the {@linkplain TaskRecord#summary summary} of the task that holds the first place in the key's order. That
+     * task is open or halts the key. Leaves out a key without such a task.
+     *
+     * @param taskNames the names that share the order
+     * @param keys the empty key stands for the tasks without a key
+     */
+    Map<String, TaskRecord> firstOfKeys(Collection<String> taskNames, Set<String> keys);
+
     /** Returns the groups of the {@linkplain TaskRecord#isUnreadable unreadable} tasks, in any order. */
     List<UnreadableGroup> unreadableGroups();
 

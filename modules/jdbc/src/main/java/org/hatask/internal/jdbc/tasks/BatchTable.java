@@ -373,6 +373,15 @@ public record BatchTable(
     }
 
     @Override
+    public List<String> innerBatches(List<String> batchIds, boolean resolved, int atMost) {
+        String condition = "outer_id IN (:ids) AND resolved = " + (resolved ? "TRUE" : "FALSE");
+        return SqlSession.partition(batchIds).stream()
+                .flatMap(part -> ids("outer", condition, Map.of("ids", part), atMost).stream())
+                .limit(atMost)
+                .toList();
+    }
+
+    @Override
     public boolean hasUnfinished(String task, String scheduleId, String ownRunId) {
         String condition = "parent_task = :task AND schedule_id = :id AND ended_at IS NULL AND id <> :own";
         Map<String, ?> parameters = Map.of("task", task, "id", scheduleId, "own", ownRunId);

@@ -687,6 +687,11 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
     }
 
     @Override
+    public Map<String, TaskRecord> firstOfKeys(Collection<String> taskNames, Set<String> keys) {
+        return lists.firstOfKeys(taskNames, keys);
+    }
+
+    @Override
     public List<UnreadableGroup> unreadableGroups() {
         return problems.unreadableGroups();
     }

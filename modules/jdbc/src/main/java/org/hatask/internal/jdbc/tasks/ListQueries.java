@@ -7,6 +7,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
@@ -18,6 +20,7 @@ import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.internal.jdbc.rows.IdempotencyKey;
 import org.hatask.internal.jdbc.statements.CorruptRowQuarantine;
+import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.SubqueryBatch;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
@@ -42,6 +45,12 @@ record ListQueries(TaskStoreConnections connections, NameQueries names, CorruptR
             .map(column -> "COALESCE(OCTET_LENGTH(" + column + "), 0)")
             .collect(Collectors.joining(" + ")));
 
+    private static final Sql FIRST_OF_KEY = new Sql(d -> d.first(1, """
+            SELECT # AS slot, id, place FROM {tasks} {index task_order}
+            WHERE cluster = {cluster} AND {notDismissed} AND key_hash = :key# AND task = :task# AND place >= 0
+            ORDER BY {fixed cluster, dismissed, key_hash, task} place
+            """));
+
     /** Returns the id of the task that owns the idempotency key, or an empty list. */
     List<String> idempotencyKeyOwner(String task, String idempotencyKey) {
         if (idempotencyKey.indexOf('\0') >= 0
@@ -61,6 +70,32 @@ record ListQueries(TaskStoreConnections connections, NameQueries names, CorruptR
                     SIZES, Map.of("ids", chunk), row -> sizes.merge(row.getString(1), row.getLong(2), Long::sum));
         }
         return sizes;
+    }
+
+    /** Finds the same task as the claim of an ordered key does. */
+    Map<String, TaskRecord> firstOfKeys(Collection<String> tasks, Set<String> keys) {
+        record Search(String task, String key) {}
+        record Head(String key, String id, long place) {}
+        connections.checkTables(); // Loads the secret of the hash.
+        List<Head> heads = SubqueryBatch.inChunks(
+                connections,
+                FIRST_OF_KEY.in(connections),
+                Map.of(),
+                keys.stream()
+                        .flatMap(key -> tasks.stream().map(task -> new Search(task, key)))
+                        .toList(),
+                search -> Map.of(
+                        "task",
+                        search.task(),
+                        "key",
+                        connections.encryptedColumns().keyHash(search.key())),
+                (search, row) -> new Head(search.key(), row.getString("id"), row.getLong("place")));
+        Map<String, String> firstIds = heads.stream()
+                .sorted(Comparator.comparingLong(Head::place))
+                .collect(Collectors.toMap(Head::key, Head::id, (first, _) -> first));
+        return quarantine.find(firstIds.values(), /* withPayloads= */ false).stream()
+                .collect(Collectors.toMap(
+                        task -> Objects.requireNonNullElse(task.flow().key(), ""), task -> task, (one, _) -> one));
     }
 
     List<TaskRecord> list(TaskQuery query) {

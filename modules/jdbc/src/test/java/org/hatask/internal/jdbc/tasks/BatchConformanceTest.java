@@ -263,9 +263,12 @@ abstract class BatchConformanceTest {
         write("b", batch -> batch.endedAt = now);
         assertThat(store.hasUnfinished("p", "", "next")).isFalse();
         assertThat(store.hasUnresolvedInnerBatches("outer")).isTrue();
+        assertThat(store.innerBatches(List.of("other", "outer"), false, 9)).containsExactly("b");
 
         write("b", batch -> batch.resolved = true);
         assertThat(store.hasUnresolvedInnerBatches("outer")).isFalse();
+        assertThat(store.innerBatches(List.of("outer"), false, 9)).isEmpty();
+        assertThat(store.innerBatches(List.of("outer"), true, 9)).containsExactly("b");
     }
 
     @ParameterizedTest

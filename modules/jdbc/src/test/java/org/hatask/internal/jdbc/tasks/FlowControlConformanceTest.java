@@ -291,6 +291,9 @@ public abstract class FlowControlConformanceTest {
         submitted.addAll(submit(1, "mail", "a", 0));
 
         for (TaskRecord task : submitted) {
+            assertThat(store.firstOfKeys(MAIL_AND_BILL, Set.of("a", "unused")))
+                    .containsOnlyKeys("a")
+                    .hasEntrySatisfying("a", first -> assertThat(first.id()).isEqualTo(task.id()));
             TaskRecord running = claimOnly(task);
             assertThat(claim(10)).isEmpty();
             succeed(running);
