@@ -5,6 +5,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -13,6 +14,7 @@ import java.util.stream.Collectors;
 import org.hatask.HaException;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.admin.ActivityHistory;
@@ -39,9 +41,6 @@ import org.jspecify.annotations.Nullable;
  * {@link HaException} if this node runs no stored tasks. Thread-safe.
  */
 public final class TaskReads {
-
-    /** More than one, because a failure may have been dismissed before its name became ordered. */
-    private static final int FAILURES_OF_KEY = 20;
 
     private final TaskStoreAccess access;
     private final CurrentMode mode;
@@ -122,37 +121,36 @@ public final class TaskReads {
     }
 
     /**
-     * Maps the id of each task that waits behind a halted key to the id of the task that halts the key. Reads the store only for the names
-     * that had a halted key in the last refresh. A summary with a shortened key is left out.
+     * Maps the id of each task that waits behind an earlier task of its ordered key to the first task of that key. Reads the store only for
+     * waiting tasks of ordered names. A summary with a shortened key is left out.
      */
-    public Map<String, String> haltingTasks(List<TaskRecord> tasks) {
-        Map<String, String> halting = new HashMap<>();
-        for (HaltedKeys halted : haltedKeys()) {
-            // The names of one limit share the order of a key.
-            Set<String> names = ClusterLimits.applyingTo(
-                            halted.task(), mode.runtime().limits.declared())
-                    .stream()
-                    .filter(limit -> limit.ordered())
-                    .flatMap(limit -> limit.tasks().stream())
-                    .collect(Collectors.toSet());
-            Map<String, Optional<String>> byKey = new HashMap<>();
-            for (TaskRecord task : tasks) {
-                String key = task.flow().key();
-                if (key != null && task.isWaiting() && names.contains(task.task())) {
-                    byKey.computeIfAbsent(key, any -> haltingTask(halted.task(), key))
-                            .ifPresent(id -> halting.put(task.id(), id));
-                }
-            }
-        }
-        return halting;
+    public Map<String, TaskRecord> firstOfKeys(List<TaskRecord> tasks) {
+        Map<String, TaskRecord> firstById = new HashMap<>();
+        tasks.stream()
+                .filter(TaskRecord::isWaiting)
+                .collect(Collectors.groupingBy(task -> namesInOrderWith(task.task())))
+                .forEach((names, waiting) -> {
+                    Set<String> keys = waiting.stream().map(TaskReads::keyOf).collect(Collectors.toSet());
+                    Map<String, TaskRecord> byKey =
+                            names.isEmpty() ? Map.of() : access.store().firstOfKeys(names, keys);
+                    for (TaskRecord task : waiting) {
+                        TaskRecord first = byKey.get(keyOf(task));
+                        if (first != null && !first.id().equals(task.id())) {
+                            firstById.put(task.id(), first);
+                        }
+                    }
+                });
+        return firstById;
     }
 
-    private Optional<String> haltingTask(String name, String key) {
-        Set<TaskState> failed = Set.of(TaskState.FAILED, TaskState.PARKED);
-        return list(new TaskQuery(name, failed, TaskQuery.Key.taskKey(key), null, null, FAILURES_OF_KEY)).stream()
-                .filter(HaltedKeys::halts)
-                .map(TaskRecord::id)
-                .findFirst();
+    /** The names of one limit share the order of a key. */
+    private List<String> namesInOrderWith(String task) {
+        return TaskLimit.tasksOf(ClusterLimits.applyingTo(task, mode.runtime().limits.declared()).stream()
+                .filter(TaskLimit::ordered));
+    }
+
+    private static String keyOf(TaskRecord task) {
+        return Objects.requireNonNullElse(task.flow().key(), "");
     }
 
     /** Returns the reason why this node cannot {@linkplain DurableTasks#runAgain submit a copy} of the task, if there is one. */
@@ -207,6 +205,11 @@ public final class TaskReads {
         return mode.runtime().watch.standstills().waitingForSlots();
     }
 
+    /** Returns whether the name was paused in the last check, without reading the store. */
+    public boolean isPaused(String task) {
+        return mode.runtime().watch.backlog().isPaused(task);
+    }
+
     /** Returns which part of this node's slots for the name is taken, from 0 to 1, without reading the store. */
     public double load(String task, boolean hasBacklog) {
         return mode.runtime().claimLoop.load(task, hasBacklog);
@@ -224,10 +227,12 @@ public final class TaskReads {
         return mode.get().status();
     }
 
-    /** Returns the unresolved failures of the last refresh, without reading the store. */
+    /** Returns the unresolved failures of the last refresh. Reads the store only if no refresh has succeeded yet. */
     public List<TaskFailures> failures() {
-        DurableStatus status = status();
-        return status == null ? List.of() : status.failures();
+        if (!mode.failures.hasRefreshed()) {
+            mode.runtime().watch.refreshFailures();
+        }
+        return mode.failures.failures();
     }
 
     /** Returns the halted keys of the last refresh, without reading the store. */

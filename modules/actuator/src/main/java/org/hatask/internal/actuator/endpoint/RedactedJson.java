@@ -81,6 +81,7 @@ final class RedactedJson extends ValueSerializerModifier {
             open(DurableTaskReader.Matches.class, "next"),
             open(DurableTaskCommands.ChunkResponse.class, "next"),
             open(DurableTaskInfo.class, "id task submittedBy haltedBy node"),
+            open(DurableTaskInfo.FirstOfKey.class, "id"),
             open(DurableTaskDetail.class, "batchId startedBatchId"),
             open(DurableTaskDetail.AttemptInfo.class, "node"),
             open(UnrunnableTasks.class, "task"),

@@ -9,6 +9,7 @@ import static org.hatask.internal.actuator.stored.StoreRequests.requireRunning;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -26,6 +27,13 @@ import org.jspecify.annotations.Nullable;
 /** Implements the section {@code batches} of {@code HaEndpoint}. Thread-safe. */
 public record BatchOperations(TaskManager manager, boolean showsValues) {
 
+    private static final int MAX_INNER_BATCHES = 200;
+
+    private static final Comparator<BatchStatus> FAILURES_FIRST = Comparator.comparing(
+                    (BatchStatus batch) -> batch.state() != BatchState.FAILED && batch.failed() == 0)
+            .thenComparing(BatchStatus::createdAt)
+            .thenComparing(BatchStatus::id);
+
     /**
      * One page of batches, newest first.
      *
@@ -41,7 +49,10 @@ public record BatchOperations(TaskManager manager, boolean showsValues) {
      *
      * @param allowsDelete whether the command {@code delete} applies to the batch
      * @param failures one page of the batch's children and {@code then} tasks, among {@value TaskPage#MAX_EXAMINED} of the cluster's
-     *     failed and parked tasks
+     *     failed and parked tasks. A child whose own batch has failed counts as failed, but is not among these tasks
+     * @param innerBatches the batches of the children and of the {@code then} task, and deeper batches that are unfinished or have
+     *     unresolved failures. Those with failures come first
+     * @param hasMoreInnerBatches whether the list has reached its maximum size, and so may be incomplete
      * @param next the value of {@code after} for the next page; null on the last page
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -49,6 +60,8 @@ public record BatchOperations(TaskManager manager, boolean showsValues) {
             BatchReport batch,
             boolean allowsDelete,
             List<DurableTaskInfo> failures,
+            List<BatchReport> innerBatches,
+            boolean hasMoreInnerBatches,
             @Nullable String next) {}
 
     /**
@@ -120,11 +133,17 @@ public record BatchOperations(TaskManager manager, boolean showsValues) {
                 after == null ? endOf(batch) : after,
                 StoreRequests.DEFAULT_PAGE_SIZE);
         List<TaskRecord> failures = page.tasks();
+        List<BatchStatus> inner = manager.batches().findInner(batch.id(), MAX_INNER_BATCHES);
         return new BatchDetail(
                 report(batch),
                 manager.batches().explainNotDeletable(batch.id()).isEmpty(),
                 DurableTaskInfo.listOf(
                         showsValues ? reads.newLoader().loadOrKeepSummaries(failures) : failures, reads, showsValues),
+                inner.stream()
+                        .sorted(FAILURES_FIRST)
+                        .map(BatchOperations::report)
+                        .toList(),
+                inner.size() == MAX_INNER_BATCHES,
                 Objects.toString(page.next(), null));
     }
 

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param key the start of the {@link org.hatask.TaskKey} argument
  * @param haltsKey whether the later tasks of that key wait until an operator retries or cancels this task
  * @param haltedBy the id of the task that halts the key of this waiting task
+ * @param waitsBehind the first task of the ordered key, if this task waits for that task and the key is not halted
+ * @param waitsForResume whether the task waits, and its name is paused
  * @param unreadable whether the task waits for a node that can read its values
  * @param waitsForSlot whether the task is due, and the slots for its name are full
  * @param waitsAsSuspect whether the task is due, but was in a crash and must not join the suspected tasks that the nodes run
@@ -39,6 +41,8 @@ public record DurableTaskInfo(
         int priority,
         boolean haltsKey,
         @Nullable String haltedBy,
+        @Nullable FirstOfKey waitsBehind,
+        boolean waitsForResume,
         boolean unreadable,
         boolean waitsForSlot,
         boolean waitsAsSuspect,
@@ -54,20 +58,24 @@ public record DurableTaskInfo(
         @Nullable String error,
         @Nullable String errorGroup) {
 
+    /** The task that runs or must run next among the tasks of an ordered key. */
+    public record FirstOfKey(String id, TaskState state, Instant dueAt) {}
+
     static DurableTaskInfo of(TaskRecord task, TaskReads reads) {
-        return of(task, reads, reads.haltingTasks(List.of(task)), null);
+        return of(task, reads, reads.firstOfKeys(List.of(task)).get(task.id()), null);
     }
 
     /** Describes the tasks of a list. A summary has no arguments to show. */
     static List<DurableTaskInfo> listOf(List<TaskRecord> tasks, TaskReads reads, boolean showsValues) {
-        Map<String, String> haltingTasks = reads.haltingTasks(tasks);
+        Map<String, TaskRecord> firstOfKeys = reads.firstOfKeys(tasks);
         return tasks.stream()
-                .map(task -> of(task, reads, haltingTasks, showsValues ? TaskValues.argumentsInList(task) : null))
+                .map(task -> of(
+                        task, reads, firstOfKeys.get(task.id()), showsValues ? TaskValues.argumentsInList(task) : null))
                 .toList();
     }
 
     private static DurableTaskInfo of(
-            TaskRecord task, TaskReads reads, Map<String, String> haltingTasks, @Nullable String arguments) {
+            TaskRecord task, TaskReads reads, @Nullable TaskRecord first, @Nullable String arguments) {
         String taskKey = task.flow().key();
         return new DurableTaskInfo(
                 task.id(),
@@ -80,9 +88,13 @@ public record DurableTaskInfo(
                 taskKey == null ? null : sanitize(taskKey),
                 task.flow().priority(),
                 reads.haltsKey(task),
-                haltingTasks.get(task.id()),
+                first != null && reads.haltsKey(first) ? first.id() : null,
+                first == null || reads.haltsKey(first)
+                        ? null
+                        : new FirstOfKey(first.id(), first.state(), first.view().dueAt()),
+                task.isWaiting() && reads.isPaused(task.task()),
                 task.isUnreadable(),
-                reads.waitingForSlots().contains(task.task()) && task.isDue(reads.now()),
+                first == null && reads.waitingForSlots().contains(task.task()) && task.isDue(reads.now()),
                 reads.waitsAsSuspect(task),
                 task.view().dueAt(),
                 task.expiresAt(),

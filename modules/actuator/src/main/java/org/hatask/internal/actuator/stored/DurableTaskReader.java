@@ -43,6 +43,7 @@ public record DurableTaskReader(
      * @param counts the number of tasks by state
      * @param byTask the non-zero counts by current task name and state
      * @param countCap a count of one name and state that has this value means "at least this many"
+     * @param countsAge the age of the counts and of {@code oldestDue}, in whole seconds. On a slow store, they are older than the page
      * @param oldestDue how long the oldest due task without a limit has waited; null if no such task is due
      * @param pausedTasks the names of paused tasks
      * @param waitingForSlots the names whose due tasks wait because the slots are full
@@ -62,6 +63,7 @@ public record DurableTaskReader(
             Map<TaskState, Long> counts,
             Map<String, Map<TaskState, Long>> byTask,
             int countCap,
+            Duration countsAge,
             @Nullable Duration oldestDue,
             Set<String> pausedTasks,
             Set<String> waitingForSlots,
@@ -102,11 +104,13 @@ public record DurableTaskReader(
         return read(manager, Arrays.asList("tasks", parameters, id, text, atMost), () -> {
             TextSearch search = text == null ? null : TextSearch.run(reads, text, filter, after, atMost);
             TaskPage page = search == null ? list(filter, id, after, atMost) : search.page();
-            TaskCounts taskCounts = counts.get();
+            TaskCountsCache.Counted<TaskCounts> counted = counts.get();
+            TaskCounts taskCounts = counted.counts();
             return new DurableOverview(
                     taskCounts.byState(),
                     taskCounts.byTask(),
                     TaskCounts.CAP,
+                    counted.age(),
                     taskCounts.oldestDue(name -> !manager.limits().isLimited(name)),
                     reads.paused(),
                     reads.waitingForSlots(),

@@ -5,7 +5,9 @@ import static org.hatask.internal.actuator.stored.StoreRequests.read;
 import static org.hatask.internal.actuator.stored.StoreRequests.requireRunning;
 import static org.hatask.internal.actuator.stored.StoreRequests.sanitize;
 
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.hatask.internal.actuator.stored.StoreRequests.Message;
@@ -28,22 +30,26 @@ public final class LimitOperations {
     public LimitOperations(TaskManager manager, TaskCountsCache<TaskCounts> counts) {
         this.manager = manager;
         this.counts = counts;
-        this.dueCounts = new TaskCountsCache<>(manager.reads()::dueCounts, System::nanoTime);
+        this.dueCounts = counts.forCounts(manager.reads()::dueCounts);
     }
 
     /** Returns the declared limits, followed by the operators' values for limits that no member declares. */
     public @Nullable Object overview() {
         return read(manager, "limits", () -> {
             List<LimitReport> limits = new ArrayList<>();
+            Duration countsAge = Duration.ZERO;
             if (!manager.limits().declared().isEmpty()) {
+                TaskCountsCache.Counted<TaskCounts> all = counts.get();
+                TaskCountsCache.Counted<Map<String, Long>> due = dueCounts.get();
+                countsAge = Collections.max(List.of(all.age(), due.age()));
                 manager.limits()
-                        .status(counts.get(), dueCounts.get())
+                        .status(all.counts(), due.counts())
                         .forEach(status -> limits.add(LimitReport.of(status)));
             }
             manager.limits()
                     .unusedOverrides()
                     .forEach((name, values) -> limits.add(LimitReport.undeclared(name, values)));
-            return Map.of("limits", limits, "countCap", TaskCounts.CAP);
+            return Map.of("limits", limits, "countCap", TaskCounts.CAP, "countsAge", countsAge);
         });
     }
 

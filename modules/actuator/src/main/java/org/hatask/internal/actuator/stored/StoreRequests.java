@@ -16,7 +16,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 /**
  * Contains the parts that all sections of {@code HaEndpoint} for the task store share: parsing parameters, queueing reads, and turning
  * errors into responses. The status is 400 for an invalid request, 404 for an unknown subject, 409 if the subject's state does not allow
- * a command, and 503 if the store is unavailable.
+ * a command, and 503 if the store is unavailable or the node is starting or has stopped.
  */
 public final class StoreRequests {
 
@@ -63,7 +63,11 @@ public final class StoreRequests {
 
     static void requireRunning(TaskManager manager) {
         if (!manager.runsStoredTasks()) {
-            throw new RequestException(404, manager.notRunningReason());
+            // A client takes 404 to mean that nothing is stored.
+            throw manager.hasStore() && manager.hasTasks()
+                    ? new RequestException(
+                            503, "This node is starting or has stopped. Try again later, or use another node.")
+                    : new RequestException(404, manager.notRunningReason());
         }
     }
 

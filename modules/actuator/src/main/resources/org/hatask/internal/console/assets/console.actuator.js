@@ -32,8 +32,8 @@ export const logUrl = meta('ha-log-url').content;
 
 export const exposed = endpoint !== '';
 
-function meta(name) {
-  return document.querySelector(`meta[name="${name}"]`);
+function meta(name, page = document) {
+  return page.querySelector(`meta[name="${name}"]`);
 }
 
 /** The latest request to the store. */
@@ -72,7 +72,9 @@ function followAccess({ detailsHidden, commandsRefused, status, events }) {
 export function read(path, params = {}) {
   const request = async () => {
     const response = await send(path + query(params), { signal: AbortSignal.timeout(STORE_TIMEOUT) });
-    return response.status === 404 ? null : bodyOf(response);
+    // A page of text is the 404 of a proxy that has no node.
+    const isAbsent = response.status === 404 && !response.headers.get('Content-Type')?.startsWith('text/');
+    return isAbsent ? null : bodyOf(response);
   };
   lastRead = lastRead.then(request, request);
   return lastRead;
@@ -80,22 +82,23 @@ export function read(path, params = {}) {
 
 /** Like `read`, but returns null if the request needs details that this user does not get. */
 export function readIfAllowed(path, params) {
-  return read(path, params).catch(error => (error.cause?.detailsHidden ? null : Promise.reject(error)));
+  return read(path, params).catch(error => (error.refusal?.detailsHidden ? null : Promise.reject(error)));
 }
 
 /** Reads one task or batch. Throws if this node has no access to the task store, because null would mean that the subject does not exist. */
 export async function readSubject(path, params) {
   const subject = await read(path, params);
   if (subject === null && (await read('/batches', { limit: 1 })) === null) {
-    throw new Error('This node does not process durable tasks at present. Open the console of another node.');
+    throw new Error('This node has no task store or no durable tasks. Open the console of another node.');
   }
   return subject;
 }
 
+/** The error has the body as its `refusal` if the request itself is wrong or forbidden, so that waiting does not help. */
 async function bodyOf(response) {
   if (!response.ok) {
     const body = await errorBody(response);
-    throw new Error(problem(response, body), { cause: response.status === 403 && body });
+    throw Object.assign(new Error(problem(response, body)), { refusal: [400, 403].includes(response.status) && body });
   }
   return response.json();
 }
@@ -103,16 +106,11 @@ async function bodyOf(response) {
 /** Sends a command and never throws. The result is the response with a message, and `done` if the command is done or in progress. */
 export async function sendCommand(path, command) {
   try {
-    const headers = { 'Content-Type': 'application/json' };
-    if (token.dataset.header) {
-      headers[token.dataset.header] = token.content;
+    let response = await post(path, command);
+    // A login in another tab replaces the CSRF token. A refused command has changed nothing, so it can be repeated.
+    if ([401, 403].includes(response.status) && (await renewToken())) {
+      response = await post(path, command);
     }
-    const response = await send(path, {
-      method: 'POST',
-      headers,
-      body: JSON.stringify(command),
-      signal: AbortSignal.timeout(COMMAND_TIMEOUT),
-    });
     if (!response.ok) {
       return { done: false, message: problem(response, await errorBody(response)) };
     }
@@ -121,6 +119,27 @@ export async function sendCommand(path, command) {
   } catch (error) {
     return { done: false, message: `${error.message} The command may or may not have been executed.` };
   }
+}
+
+function post(path, command) {
+  const headers = { 'Content-Type': 'application/json' };
+  if (token.dataset.header) {
+    headers[token.dataset.header] = token.content;
+  }
+  const signal = AbortSignal.timeout(COMMAND_TIMEOUT);
+  return send(path, { method: 'POST', headers, body: JSON.stringify(command), signal });
+}
+
+/** Takes the CSRF token from a new copy of this page. Returns whether that copy has a token. */
+async function renewToken() {
+  const signal = AbortSignal.timeout(COMMAND_TIMEOUT);
+  const headers = { Accept: 'text/html', 'X-Requested-With': 'XMLHttpRequest' };
+  const html = await fetch(location.pathname, { headers, redirect: 'manual', cache: 'no-store', signal })
+    .then(response => response.text())
+    .catch(() => '');
+  const renewed = meta('ha-token', new DOMParser().parseFromString(html, 'text/html'))?.content;
+  token.content = renewed || token.content;
+  return Boolean(renewed);
 }
 
 async function send(path, options) {
@@ -143,7 +162,7 @@ function problem(response, body) {
   if (response.type === 'opaqueredirect' || response.status === 401) {
     return 'You are not logged in. Reload this page.';
   } else if (response.status === 403 && !(body?.loginRequired || body?.detailsHidden || body?.commandsRefused)) {
-    return 'Access is denied. If you have logged in again in the meantime, reload this page.';
+    return 'Access is denied. Check that you are logged in, and that your user may send this request.';
   } else if (body?.message && !body.error) {
     // Spring Boot's own error responses have the field error, and a message that does not help.
     return body.message;

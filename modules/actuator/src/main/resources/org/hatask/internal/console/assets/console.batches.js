@@ -11,6 +11,7 @@ import {
   empty,
   facts,
   figure,
+  folded,
   link,
   longCell,
   pages,
@@ -19,12 +20,14 @@ import {
   section,
   table,
   toneOf,
+  withoutStore,
 } from './console.parts.js';
 import { batchUrl, taskUrl, url } from './console.route.js';
-import { failedChildren } from './console.task.js';
-import { duration, isoMillis, moment, number, since } from './console.text.js';
+import { failedChildren, hasFailures } from './console.task.js';
+import { duration, isoMillis, moment, number, plural, since } from './console.text.js';
 
 const PAGE = 20;
+const COLUMNS = ['Batch', 'State', 'Progress', 'Started', '#Time'];
 const FILTERS = [
   ['All', undefined],
   ['Unfinished', 'STAGING,RUNNING,CANCELLING'],
@@ -35,24 +38,24 @@ const FILTERS = [
 export const batchesView = {
   title: () => 'Batches',
   load: ({ state, children, after }) => read('/batches', { state, children, after, limit: PAGE }),
-  render: ({ data, params, now }) => data !== undefined && list(data ?? { batches: [] }, params, now),
+  render: ({ data, params, now }) => (data === null ? withoutStore('batches') : data && list(data, params, now)),
 };
 
 export const batchView = {
   title: ({ id }) => id,
   parent: () => ({ href: url('batches'), text: 'Batches' }),
   load: ({ id, after }) => readSubject(`/batches/${encodeURIComponent(id)}`, { after }),
-  tools: ({ data }) => data && [stateOf(data.batch), batchCommands(data.batch), deleteCommand(data)],
+  tools: ({ data }) => data && [stateOf(data.batch), batchCommands(data.batch, data.innerBatches), deleteCommand(data)],
   render({ data, params, now }) {
     if (data === null) {
       return empty('There is no batch with this id. A finished batch is deleted when its retention ends.');
     }
-    return data && [details(data.batch, now), failedChildren(data, now, params.after)];
+    return data && [details(data.batch, now), failedChildren(data, now, params.after), inner(data, now)];
   },
 };
 
-function list({ batches, next }, { state, children, after }, now) {
-  const rows = batches.map(batch =>
+function rowsOf(batches, now) {
+  return batches.map(batch =>
     h(
       'tr',
       { 'data-key': batch.id },
@@ -68,6 +71,10 @@ function list({ batches, next }, { state, children, after }, now) {
       actionCell(batchCommands(batch)),
     ),
   );
+}
+
+function list({ batches, next }, { state, children, after }, now) {
+  const rows = rowsOf(batches, now);
   const extent = children && (next ? '. Older batches were not searched.' : '. No older batch matches.');
   return section(
     { id: 'batches', title: 'Stored batches', note: ['The newest first', extent] },
@@ -80,7 +87,7 @@ function list({ batches, next }, { state, children, after }, now) {
       })),
     ),
     rows.length > 0
-      ? table('Batches', ['Batch', 'State', 'Progress', 'Started', '#Time', commandsColumn], rows)
+      ? table('Batches', [...COLUMNS, commandsColumn], rows)
       : state === 'FAILED'
         ? empty('No batch has failed in its then task. See also Failed children.')
         : empty(
@@ -94,6 +101,20 @@ function list({ batches, next }, { state, children, after }, now) {
       'Newest',
       children ? 'Search older batches' : 'Older',
     ]),
+  );
+}
+
+function inner({ innerBatches, hasMoreInnerBatches }, now) {
+  const note = [
+    'Those with failures first.',
+    hasMoreInnerBatches && ` Only ${number(innerBatches.length)} were read, so further batches may have failures.`,
+  ];
+  return (
+    innerBatches.length > 0 &&
+    section(
+      { id: 'inner', title: 'Inner batches', note },
+      folded('Inner batches', [...COLUMNS, commandsColumn], rowsOf(innerBatches, now)),
+    )
   );
 }
 
@@ -174,7 +195,12 @@ function deleteCommand({ batch: { id, parent, then }, allowsDelete }) {
   );
 }
 
-function batchCommands({ id, parent, then, state, failed, startedAt }) {
+/** Without `innerBatches`, as in a list, the dialog cannot name the inner batches. */
+function batchCommands({ id, parent, then, state, failed, startedAt }, innerBatches = []) {
+  const retried = innerBatches.filter(
+    batch => hasFailures(batch) && ['RUNNING', 'SUCCEEDED', 'FAILED'].includes(batch.state),
+  );
+  const names = [...new Set(retried.map(batch => `${batch.parent} → ${batch.then}`))].join(', ');
   const common = {
     subject: `the batch of ${parent ?? then}`,
     detail: `The children are followed by ${then}.`,
@@ -190,13 +216,17 @@ function batchCommands({ id, parent, then, state, failed, startedAt }) {
         effect:
           'After about a second, no further child starts. Running children are asked to stop. The task that follows the children does not run, or is stopped. This cannot be undone.',
       }),
-    (state === 'FAILED' || (failed > 0 && Boolean(startedAt) && (isRunning || state === 'SUCCEEDED'))) &&
+    (state === 'FAILED' || (failed + retried.length > 0 && Boolean(startedAt) && (isRunning || state === 'SUCCEEDED'))) &&
       command({
         ...common,
         verb: 'Retry',
         label: 'Retry failed',
         effect:
-          'The failed and parked children run again, except the dismissed ones. Then the task that follows the children runs, even if it has run before. If no child has failed, only that task runs again.',
+          'The failed and parked children run again, except the dismissed ones. Then the task that follows the children runs, even if it has run before. If no child has failed, only that task runs again. The same happens in each inner batch with an unresolved failure.',
+        detail: [
+          common.detail,
+          retried.length > 0 && ` ${plural(retried.length, 'inner batch has', 'inner batches have')} failures: ${names}.`,
+        ],
       }),
   ];
 }

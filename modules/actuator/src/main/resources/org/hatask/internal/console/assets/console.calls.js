@@ -4,6 +4,7 @@ import { actionCell, command, commandsColumn } from './console.commands.js';
 import { h, s } from './console.dom.js';
 import {
   cell,
+  countsNote,
   empty,
   facts,
   failed,
@@ -29,14 +30,22 @@ const PROMISES = {
 
 /** Renders the statistics of some of the report's tasks, optionally with the totals of all tasks. */
 export function calls(report, tasks, withTotals) {
+  const { scope, silent } = scopeOf(report);
+  const { calls: all, perSecond, failures } = report.totals;
+  const totals =
+    withTotals && !silent && `${plural(all, 'call', 'calls')}, ${rate(perSecond)}, ${number(failures)} failed, `;
   return section(
-    { id: 'calls', title: 'Calls', note: withTotals && callsNote(report) },
+    {
+      id: 'calls',
+      title: 'Calls',
+      note: [totals, silent ? `The calls of ${silent} are not known at present` : `on ${scope}`],
+    },
     tasks.length === 0
       ? empty('This application has no tasks. Put @HaTask on a method of a bean.')
       : table(
           'Calls',
           ['Task', 'Role', '#Calls', 'Rate', '#Median', '#99 %', '#Failed', '#Retries', '#Executed', 'On'],
-          tasks.map(callRow),
+          tasks.map(task => callRow(task, Boolean(silent))),
         ),
   );
 }
@@ -57,35 +66,40 @@ function nodesOf({ nodes, missingOn }) {
   ];
 }
 
-function callsNote({ totals, members, node: self }) {
+/** Describes the nodes that the statistics cover, and names the `silent` ones that should have responded. */
+function scopeOf({ members, node: self }) {
   const linksOff = members.some(node => node.id === self.id && node.links === 'NONE');
   const missing = members.filter(node => !node.totals);
   const silent = missing.filter(node => !linksOff && node.links === 'BOTH').map(node => node.id);
-  const scope = linksOff
-    ? 'this node since its start'
-    : `all ${missing.length > silent.length ? 'linked ' : ''}nodes since their start`;
-  return (
-    `${plural(totals.calls, 'call', 'calls')}, ${rate(totals.perSecond)}, ${number(totals.failures)} failed, on ${scope}` +
-    (silent.length > 0 ? ` · without ${silent.join(', ')}: no response` : '')
-  );
+  return {
+    scope: linksOff ? 'this node since its start' : `all ${missing.length > 0 ? 'linked ' : ''}nodes since their start`,
+    silent: self.state === 'JOINING' ? 'the other nodes' : silent.join(', '),
+  };
 }
 
-function callRow(task) {
+function callRow(task, isPartial) {
+  const count = value => (value === 0 && isPartial ? unknown('not known') : number(value));
+  // Stored tasks and scheduled runs are no calls, so a zero would deny their failures.
+  const ofCalls = value => (task.stored && task.calls === 0 ? unknown() : count(value));
   return h(
     'tr',
     { 'data-key': task.task },
     rowHeader(link(url('tasks', { task: task.task }), task.task)),
     cell('Role', task.role, h('small', null, PROMISES[task.promise])),
-    figure('Calls', number(task.calls)),
-    cell('Rate', h('span', { class: 'rate' }, rate(task.perSecond)), task.calls > 0 && sparkline(rateCurve(task.task))),
+    figure('Calls', ofCalls(task.calls)),
+    cell(
+      'Rate',
+      task.perSecond === 0 && isPartial ? count(0) : h('span', { class: 'rate' }, rate(task.perSecond)),
+      task.calls > 0 && sparkline(rateCurve(task.task)),
+    ),
     figure('Median', time(task.p50Millis)),
     figure('99 %', time(task.p99Millis)),
     figure(
       'Failed',
-      task.failures === 0 ? '0' : failed(`${number(task.failures)} (${share(task.failures / task.calls)})`),
+      task.failures === 0 ? ofCalls(0) : failed(`${number(task.failures)} (${share(task.failures / task.calls)})`),
     ),
-    figure('Retries', number(task.retries)),
-    figure('Executed', number(task.executed)),
+    figure('Retries', ofCalls(task.retries)),
+    figure('Executed', count(task.executed)),
     cell('On', nodesOf(task), byNode(task)),
   );
 }
@@ -131,9 +145,11 @@ function sparkline(points) {
   );
 }
 
-export function limits(all, countCap) {
+export function limits(response) {
+  const { limits: all, countCap } = response;
+  const note = ['Running and due tasks in the whole cluster', countsNote(response)].filter(Boolean).join(' · ');
   return section(
-    { id: 'limits', title: 'Limits', note: 'Running and due tasks in the whole cluster' },
+    { id: 'limits', title: 'Limits', note },
     folded(
       'Limits',
       ['Limit', 'Allows', '#Running', '#Waiting', '#Oldest', commandsColumn],

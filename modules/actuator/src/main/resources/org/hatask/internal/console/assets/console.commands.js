@@ -136,7 +136,7 @@ async function countMatches(verb, request) {
     notify('', `${verb} all: counting, ${number(count)} so far …`);
     page = await read('/matches', { ...request, asOf: page.asOf, after: page.next });
     if (!page) {
-      throw new Error('This node has no durable tasks.');
+      throw new Error('This node has no task store or no durable tasks.');
     }
     count += page.count;
   } while (page.next && !bulk.stopped);

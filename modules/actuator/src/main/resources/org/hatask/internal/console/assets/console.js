@@ -8,7 +8,8 @@
 //   tools(context)  renders badges and commands next to the heading
 //   render(context) renders the sections
 // The context has the report, the params of the URL, the time by the node's clock, the report's age, and the data.
-// The data is undefined until the first response. While the report or the data is old, the time and the age stand still.
+// The data is undefined while it is not known, and a view must then show no empty list and no zero in its place.
+// While the report or the data is old, the time and the age stand still.
 
 import { exposed, readReport, showsValues } from './console.actuator.js';
 import { batchView, batchesView } from './console.batches.js';
@@ -70,7 +71,7 @@ async function pollReport() {
 async function pollStore() {
   const route = requested;
   const patience = setTimeout(() => {
-    if (shown.data) {
+    if (shown.route.view.load) {
       shown.problem ??= 'The task store responds slowly.';
     }
   }, STORE_PATIENCE);
@@ -78,7 +79,7 @@ async function pollStore() {
   try {
     result = { route, data: await route.view.load?.(route.params), receivedAt: Date.now() };
   } catch (error) {
-    result = { ...(shown.route === route && shown), route, problem: error.message };
+    result = { ...(shown.route === route && shown), route, problem: error.message, isRefused: error.refusal };
   }
   clearTimeout(patience);
   if (route === requested) {
@@ -131,10 +132,25 @@ function renderStatus() {
   document.title = `${shown.route.view.title(shown.route.params)} · ${level} · ${node.report?.cluster ?? 'HA Task'}`;
 }
 
+/** After a problem, a view keeps its old data and turns gray. The overview drops that data instead, because its report is still current. */
+function shownData() {
+  const { route, data, problem } = shown;
+  return problem && (!data || route.view === overviewView) ? undefined : data;
+}
+
+function problemText() {
+  const { problem, isRefused } = shown;
+  const data = shownData();
+  if (!problem || (isRefused && !data)) {
+    return problem;
+  }
+  const text = `The content of the task store is not known at present${data ? ', so the data below may be old' : ''}.`;
+  // If the node does not respond at all, the status line gives the reason.
+  return node.problem === null ? `${text} ${problem}` : text;
+}
+
 function render() {
-  const { data, problem } = shown;
-  // If the node does not respond at all, the status line reports that.
-  let text = node.problem === null && problem && `${problem}${data ? ' The data from the task store may be old.' : ''}`;
+  let text = problemText();
   try {
     renderStatus();
     renderView();
@@ -151,17 +167,16 @@ function render() {
 function renderView() {
   const {
     route: { view, params },
-    data,
     problem,
   } = shown;
+  const data = shownData();
   const { report, receivedAt } = node;
   show($('title'), view.title(params));
   const parent = view.parent?.(params);
   show($('parent'), parent && h('a', { href: parent.href }, parent.text));
   $('view').ariaBusy = shown.route !== requested;
   if (report) {
-    // The clocks and commands of the overview depend only on the report.
-    const isDataOld = Boolean(problem && data) && view !== overviewView;
+    const isDataOld = Boolean(problem && data);
     const age = isReportOld(node) ? 0 : Date.now() - receivedAt;
     shown.stoppedAt = isDataOld ? (shown.stoppedAt ?? Date.parse(report.now) + shown.receivedAt - receivedAt) : null;
     document.documentElement.classList.toggle('old-data', isDataOld);

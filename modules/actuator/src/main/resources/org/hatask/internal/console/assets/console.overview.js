@@ -6,12 +6,15 @@ import { h } from './console.dom.js';
 import { lossesNote, membersInBrief } from './console.nodes.js';
 import {
   cell,
+  countsNote,
   empty,
   figure,
   folded,
   link,
   longCell,
   meter,
+  nodesWithout,
+  notKnown,
   rowHeader,
   section,
   table,
@@ -39,25 +42,35 @@ export const overviewView = {
       membersInBrief(report, now),
     ),
     masters(report, now),
-    work(report, data ?? {}, now),
+    work(report, data, now),
     running(report, age),
     events(report, now),
   ],
 };
 
-function work(report, { durable, activity }, now) {
+function work(report, data, now) {
+  const { durable, activity } = data ?? {};
   const tile = (href, value, text, isBad) =>
-    h('a', { href, 'data-key': text, class: isBad ? 'bad' : null }, h('b', null, value), text);
+    h(
+      'a',
+      { href, 'data-key': text, class: isBad ? 'bad' : null },
+      value ? h('b', null, value) : h('b', { class: 'unknown' }, 'not known at present'),
+      text,
+    );
+  const [noCalls, noHeartbeat] = [nodesWithout('totals', report), nodesWithout('inFlight', report)];
+  const { perSecond } = report.totals;
+  const inFlight = sum(report.members.map(node => node.inFlight ?? 0));
+  const scope = noCalls || noHeartbeat ? `calls without ${noCalls || noHeartbeat}` : 'of the whole cluster';
   return section(
-    { id: 'work', title: 'Work', note: 'of the whole cluster' },
+    { id: 'work', title: 'Work', note: [scope, durable && countsNote(durable)].filter(Boolean).join(' · ') },
     h(
       'div',
       { class: 'tiles' },
-      tile(url('tasks'), rate(report.totals.perSecond), 'calls'),
-      tile(url('nodes'), number(sum(report.members.map(node => node.inFlight ?? 0))), 'in flight'),
-      durable && [
-        tile(url('tasks', { state: WAITING }), countOf(durable, WAITING), 'stored and waiting'),
-        tile(failuresUrl(), unresolvedCount(durable), 'unresolved failures', durable.failures.length > 0),
+      tile(url('tasks'), (perSecond > 0 || !noCalls) && rate(perSecond), 'calls'),
+      tile(url('nodes'), (inFlight > 0 || !noHeartbeat) && number(inFlight), 'in flight'),
+      (durable || (!data && report.tasks.some(task => task.stored))) && [
+        tile(url('tasks', { state: WAITING }), durable && countOf(durable, WAITING), 'stored and waiting'),
+        tile(failuresUrl(), durable && unresolvedCount(durable), 'unresolved failures', durable?.failures.length > 0),
       ],
     ),
     activity && charts(activity, now),
@@ -98,6 +111,7 @@ function runningTasks(report) {
 
 function running(report, age) {
   const usual = new Map(report.tasks.map(task => [task.task, task.usualMillis ?? task.p50Millis]));
+  const missing = nodesWithout('running', report);
   const rows = runningTasks(report)
     .slice(0, RUNNING_SHOWN)
     .map(({ task, taskId, node, runningMillis }) =>
@@ -121,9 +135,8 @@ function running(report, age) {
       half: true,
     },
     h('div', { id: 'blocked' }, report.blocked.length > 0 && blocked(report.blocked, age)),
-    rows.length === 0
-      ? empty('No task is running.')
-      : table('Running tasks', ['Task', 'Node', '#For', 'Usual time'], rows),
+    rows.length > 0 && table('Running tasks', ['Task', 'Node', '#For', 'Usual time'], rows),
+    missing ? notKnown(`The running tasks of ${missing} are`) : rows.length === 0 && empty('No task is running.'),
   );
 }
 

@@ -1,9 +1,10 @@
 // Renders the elements that several views share.
 
 import { h, s } from './console.dom.js';
-import { number } from './console.text.js';
+import { duration, isoMillis, number } from './console.text.js';
 
 const ROWS_SHOWN = 10;
+const OLD_COUNTS = 2000;
 
 /** Renders a card. On a wide screen, two cards with `half` share a row. */
 export function section({ id, title, note, tools, half }, ...content) {
@@ -31,6 +32,17 @@ export function empty(...content) {
 /** Stands in for a list that could not be read. The subject has its verb: "The members are". */
 export function notKnown(subject) {
   return empty(`${subject} not known at present.`);
+}
+
+/** Names the nodes for which the report lacks this field. Returns an empty text if it lacks none. */
+export function nodesWithout(field, { node: self, members }) {
+  const missing = members.filter(node => node[field] == null && !node.client).map(node => node.id);
+  return self.state === 'JOINING' ? 'the other nodes' : missing.join(', ');
+}
+
+/** Returns the age of the counts in a response, or false for counts that are about as new as the rest of that response. */
+export function countsNote({ countsAge }) {
+  return isoMillis(countsAge) >= OLD_COUNTS && `counted ${duration(isoMillis(countsAge))} ago`;
 }
 
 /** Stands in for a list of the task store, if this node never reads that store. */

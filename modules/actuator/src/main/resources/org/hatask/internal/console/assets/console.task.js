@@ -21,7 +21,7 @@ import {
   unknown,
 } from './console.parts.js';
 import { batchUrl, scheduleUrl, taskUrl, url } from './console.route.js';
-import { indented, moment, number, since } from './console.text.js';
+import { indented, moment, number, plural, since } from './console.text.js';
 
 /** Matches the classes of HA Task, of Spring's proxies and of reflection. */
 const FRAMEWORK_CLASS =
@@ -40,7 +40,8 @@ export const taskView = {
   async load({ id }) {
     const detail = await readSubject(`/durable/${encodeURIComponent(id)}`);
     const started = detail?.startedBatchId && (await read(`/batches/${encodeURIComponent(detail.startedBatchId)}`));
-    return detail && { ...detail, startedBatch: started?.batch, failedBatch: started?.batch?.failed > 0 && started };
+    const hasFailedChildren = started?.batch && (started.batch.failed > 0 || started.innerBatches.some(hasFailures));
+    return detail && { ...detail, startedBatch: started?.batch, failedBatch: hasFailedChildren && started };
   },
   tools: ({ data, now }) =>
     data && [
@@ -69,20 +70,37 @@ export const taskView = {
   },
 };
 
+/** Returns whether the children or the then task of a batch have failed. */
+export function hasFailures({ state, failed: count }) {
+  return state === 'FAILED' || count > 0;
+}
+
 /** Renders the failures of a batch. The node searches a part of all failed tasks, so a page can be empty although older children have failed. */
-export function failedChildren({ batch: { id, failed: count, total }, failures, next }, now, after) {
+export function failedChildren({ batch, failures, innerBatches, next }, now, after) {
+  const { id, thenId, failed: count, total } = batch;
+  const inner = innerBatches.filter(hasFailures);
+  const countedInner = inner.filter(each => each.state === 'FAILED' && each.outerBatchId === id && each.id !== thenId);
+  const listed = failures.filter(task => task.id !== thenId).length + countedInner.length;
   const none = next
     ? 'No failed child is on this page. Older pages may have some.'
     : after
       ? 'No older failed child is stored.'
-      : `No failed child is stored.${count > 0 ? ' The count includes children that were cancelled or deleted after their failure, and children whose own batch has failed.' : ''}`;
+      : inner.length === 0 && 'No failed child is stored.';
+  const notes = [
+    failures.length === 0 && none,
+    inner.length > 0 && link(batchUrl(id), `${plural(inner.length, 'inner batch has', 'inner batches have')} failures.`),
+    countedInner.length > 0 &&
+      `The count includes ${plural(countedInner.length, 'child', 'children')} whose inner batch has failed.`,
+    !next && !after && listed < count && 'The count may include children that were cancelled after their failure.',
+  ].filter(Boolean);
   return section(
     {
       id: 'failures',
       title: 'Failed children',
       note: count > 0 && link(batchUrl(id), `${number(count)} of ${number(total)} in the batch`),
     },
-    failures.length > 0 ? taskTable(failures, now) : empty(none),
+    failures.length > 0 && taskTable(failures, now),
+    notes.length > 0 && empty(notes.map(note => [note, ' '])),
     pages(after, next, position => url('batches/batch', { id, after: position })),
   );
 }
@@ -247,9 +265,13 @@ function details(
       Due: task.unreadable ? 'when a node can read it' : !task.endedAt && moment(task.dueAt, now),
       'Waits for': task.haltedBy
         ? ['an operator: ', haltingTask(task), ' halts this key until you retry or cancel it']
-        : task.waitsAsSuspect
-          ? 'a node: this task is suspected of crashing nodes, and each node runs another suspected task'
-          : task.waitsForSlot && 'a slot: the slots are full',
+        : task.waitsForResume
+          ? 'an operator: the name of this task is paused'
+          : task.waitsBehind
+            ? firstOfKey(task.waitsBehind, now)
+            : task.waitsAsSuspect
+              ? 'a node: this task is suspected of crashing nodes, and each node runs another suspected task'
+              : task.waitsForSlot && 'a slot: the slots are full',
       Snoozed: task.snoozeReason,
       Expires: task.expiresAt && moment(task.expiresAt, now),
       Finished: task.endedAt && moment(task.endedAt, now),
@@ -313,14 +335,21 @@ function haltingTask({ haltedBy }) {
   return link(taskUrl(haltedBy), 'a failed task');
 }
 
-function waitText({ state, dueAt, snoozeReason, waitsForSlot, waitsAsSuspect }, now) {
+function firstOfKey({ id, state, dueAt }, now) {
+  const due = `${state === 'RETRY_WAIT' ? 'whose retry' : 'which'} is due ${moment(dueAt, now)}`;
+  const condition = state === 'RUNNING' ? 'which is running' : isWaiting({ state }) ? due : `which is ${state}`;
+  return [link(taskUrl(id), 'the first task of its key'), `, ${condition}`];
+}
+
+function waitText({ state, dueAt, snoozeReason, waitsForResume, waitsBehind, waitsForSlot, waitsAsSuspect }, now) {
   const prefix = snoozeReason !== undefined ? 'snoozed until' : state === 'RETRY_WAIT' ? 'retry due' : 'due';
-  const reason = waitsAsSuspect
-    ? ', waits because it is suspected of crashing nodes'
-    : waitsForSlot
-      ? ', waits for a slot'
-      : '';
-  return `${prefix} ${moment(dueAt, now)}${reason}`;
+  const reason = [
+    waitsForResume && ', waits because its name is paused',
+    waitsBehind && [', waits for ', firstOfKey(waitsBehind, now)],
+    waitsAsSuspect && ', waits because it is suspected of crashing nodes',
+    waitsForSlot && ', waits for a slot',
+  ].find(Boolean);
+  return [`${prefix} ${moment(dueAt, now)}`, reason];
 }
 
 /** Returns the call if the endpoint shows the arguments, and otherwise the name or the id. */

@@ -11,6 +11,7 @@ import {
   badge,
   cell,
   chips,
+  countsNote,
   empty,
   failed,
   figure,
@@ -21,6 +22,7 @@ import {
   rowHeader,
   section,
   unknown,
+  withoutStore,
 } from './console.parts.js';
 import { taskUrl, url } from './console.route.js';
 import { taskTable } from './console.task.js';
@@ -73,9 +75,9 @@ export const tasksView = {
     // The figures of a stored task come from the task store. Only a scheduled method can also be called directly.
     const stored = declared.filter(task => task.stored && task.calls === 0 && (durable || !data));
     const called = declared.filter(task => !stored.includes(task));
-    // A name that was never stored belongs to direct calls or a schedule.
-    const hasList =
-      durable && (!params.task || params.task in durable.byTask || durable.tasks.length > 0 || params.state);
+    // A name that was never stored belongs to direct calls or a schedule. Old counts may lack a name that is stored now.
+    const mayBeStored = durable && (params.task in durable.byTask || (stored.length > 0 && countsNote(durable)));
+    const hasList = durable && (!params.task || mayBeStored || durable.tasks.length > 0 || params.state);
     // The list belongs on the first screen. Only the errors precede the list, because they filter it.
     const sections = [
       errors?.groups?.length > 0 && errorGroups(errors, params, now),
@@ -98,9 +100,12 @@ export const tasksView = {
         ),
       !isIndex && durable && stored.length > 0 && declaration(stored[0]),
       (called.length > 0 || (isIndex && declared.length === 0)) && calls(report, called, isIndex),
-      limited?.limits?.length > 0 && limits(limited.limits, limited.countCap),
+      limited?.limits?.length > 0 && limits(limited),
     ].filter(Boolean);
-    return sections.length > 0 ? sections : data && empty('This node has no such tasks.');
+    if (sections.length > 0 || !data) {
+      return sections.length > 0 && sections;
+    }
+    return durable ? empty('This node has no such tasks.') : withoutStore('tasks');
   },
 };
 
@@ -227,6 +232,7 @@ function names(durable, declared, activity) {
 
 function storeNote(durable) {
   return [
+    countsNote(durable),
     durable.oldestDue && `the oldest due task has waited for ${duration(isoMillis(durable.oldestDue))}`,
     ...durable.unrunnable.map(
       some => `${counted([some.waiting], durable.countCap)} × ${some.task} cannot be executed: ${some.why}`,
@@ -312,13 +318,14 @@ function errorGroups({ groups, types, omitted, next }, params, now, areRetries) 
 function list(durable, groups, params, now) {
   const { task: name, key, after } = params;
   const { state: current } = filterOf(params);
+  // The store counts only by name and state.
+  const hasCounts = !key && !params.error && !params.unresolved && !hasPeriod(params);
   const choices = [['Open or failed', OPEN_OR_FAILED], ...Object.entries(COLUMNS), ['All', ALL]].map(
     ([text, state]) => ({
       text,
       current: state === current,
       href: url('tasks', { task: name, key, state: state === ALL ? 'all' : state }),
-      // The store counts only by name and state.
-      count: !key && !params.error && !params.unresolved && !hasPeriod(params) && countOf(durable, state, name),
+      count: hasCounts && countOf(durable, state, name),
     }),
   );
   const conditions = conditionsOf(params, groups, now);
@@ -328,7 +335,10 @@ function list(durable, groups, params, now) {
     { class: 'tools' },
     hasTasks && isFiltered(params) && !hasPeriod(params) && bulkCommands(params, conditions),
   );
-  const note = hasPeriod(params) ? 'Only unresolved failures, the latest first' : 'The newest first';
+  const note = [
+    hasPeriod(params) ? 'Only unresolved failures, the latest first' : 'The newest first',
+    hasCounts && countsNote(durable) && ` · the numbers were ${countsNote(durable)}`,
+  ];
   return section(
     { id: 'durable', title: isFiltered(params) ? 'Matching tasks' : 'Open or failed tasks', note, tools },
     chips('Filter by state', choices),

@@ -1,6 +1,7 @@
 package org.hatask.internal.durable.batch;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -243,6 +244,23 @@ public final class Batches implements TaskFeature {
 
     public Optional<BatchStatus> find(String id) {
         return store.find(id).map(Batch::status);
+    }
+
+    /**
+     * Returns some of the batches inside this batch. Prefers those that are unfinished or may have an unresolved failure, and finds these at
+     * any depth.
+     */
+    public List<BatchStatus> findInner(String id, int atMost) {
+        List<String> ids = new ArrayList<>();
+        List<String> level = List.of(id);
+        while (!level.isEmpty() && ids.size() < atMost) {
+            level = store.innerBatches(level, /* resolved= */ false, atMost - ids.size());
+            ids.addAll(level);
+        }
+        if (ids.size() < atMost) {
+            ids.addAll(store.innerBatches(List.of(id), /* resolved= */ true, atMost - ids.size()));
+        }
+        return store.find(ids).stream().map(Batch::status).toList();
     }
 
     /** Returns whether the task starts a batch in this node's version of the application. */

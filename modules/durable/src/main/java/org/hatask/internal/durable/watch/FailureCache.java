@@ -31,6 +31,12 @@ public final class FailureCache {
 
     private volatile List<TaskFailures> storedFailures = List.of();
     private volatile List<HaltedKeys> haltedKeys = List.of();
+    private volatile boolean hasRefreshed;
+
+    /** Returns whether a refresh has succeeded. Until then, the lists are empty whatever the store contains. */
+    public boolean hasRefreshed() {
+        return hasRefreshed;
+    }
 
     public List<TaskFailures> failures() {
         return storedFailures;
@@ -63,6 +69,7 @@ public final class FailureCache {
             storedFailures = entries.values().stream()
                     .flatMap(entry -> entry.failures().stream())
                     .toList();
+            hasRefreshed = true;
         } finally {
             lock.unlock();
         }
