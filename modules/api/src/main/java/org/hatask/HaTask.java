@@ -373,6 +373,17 @@ public @interface HaTask {
      * &#64;HaTask(delivery = Delivery.DURABLE, then = "ledger.close")
      * </pre>
      *
+     * <p>A task that another thread submits is not a child. Two forms of this mistake fail this task without a retry,
+     * and also fail {@link HaTasks#batch}:
+     *
+     * <ul>
+     *   <li>This task ends without a child, but a thread that it has started has submitted a durable task, as in
+     *       {@code Gatherers.mapConcurrent}. This includes an {@code @Async} method or a shared pool that starts a new
+     *       thread for this task.
+     *   <li>This task submits from a parallel stream. If the stream is in code that other methods use too, or in
+     *       {@link HaTasks#batch}, this is detected only when this task's own thread submits one of the tasks.
+     * </ul>
+     *
      * <p>See "Batches".
      */
     String then() default "";

@@ -1,6 +1,7 @@
 package org.hatask.internal.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.time.ZoneOffset;
@@ -14,16 +15,24 @@ import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskKey;
 import org.hatask.Timing;
+import org.hatask.integration.FlakyDatabase;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.internal.console.Shops.Mail;
 import org.hatask.support.Proof;
+import org.hatask.support.console.Browser;
+import org.hatask.support.net.TestHttp;
+import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
 /** Tests what holds in every view: only possible commands are offered, and long texts keep the layout. */
 @Proof
 class ConsoleAllViewsTest extends ConsoleFixture {
+
+    private static final TestHttp HTTP = new TestHttp();
 
     static class Payments {
 
@@ -51,6 +60,22 @@ class ConsoleAllViewsTest extends ConsoleFixture {
     @WithoutLogin
     @Import({Payments.class, Mail.class})
     static class Paying {}
+
+    /** Holds up the start of its node at the point where the web server responds, but the node has not joined yet. */
+    @Configuration(proxyBeanMethods = false)
+    @Import(Paying.class)
+    static class StartingSlowly implements ApplicationListener<ApplicationEvent> {
+
+        static Runnable whileStarting;
+
+        @Override
+        public void onApplicationEvent(ApplicationEvent event) {
+            // The generations of Spring Boot have this event in different packages.
+            if (event.getClass().getName().endsWith("WebServerInitializedEvent")) {
+                whileStarting.run();
+            }
+        }
+    }
 
     static class Wordy {
 
@@ -119,6 +144,64 @@ class ConsoleAllViewsTest extends ConsoleFixture {
             awaitCommands("#tools", "Retry failed, Delete");
             confirm("#tools [data-action=delete]");
         } finally {
+            nodes.stop("paying");
+        }
+    }
+
+    @Test
+    void noViewShowsAnEmptyListOrAZeroWhileItsNodeRestarts() {
+        String[] properties = {"ha.cluster=restarting", "server.port=" + FreePorts.one()};
+        nodes.start(Paying.class, "paying", properties);
+        String endpoint = "http://127.0.0.1:" + nodes.port("paying") + "/actuator/ha";
+        try {
+            nodes.bean("paying", HaSchedules.class).put("collect", "eu", Timing.cron("0 0 2 29 2 MON", ZoneOffset.UTC));
+            nodes.bean("paying", HaTasks.class).prepare("charge").submit();
+            open("paying", "schedules");
+            awaitConcern("Task charge has 1 failed");
+            browser.awaitText("#schedules", "collect, eu");
+        } finally {
+            nodes.stop("paying");
+        }
+        browser.awaitText("#problem", "not known at present", "may be old");
+
+        StartingSlowly.whileStarting = () -> {
+            browser.awaitText("#problem", "not known at present", "This node is starting");
+            assertThat(browser.text("#schedules")).contains("collect, eu");
+            for (String view : List.of(
+                    "tasks",
+                    "tasks?task=charge",
+                    "tasks/task?id=x",
+                    "tasks/search?q=eu",
+                    "batches",
+                    "batches/batch?id=y",
+                    "schedules",
+                    "schedules/schedule?task=collect&id=eu",
+                    "overview")) {
+                browser.evaluate("new Promise(done => { addEventListener('hashchange', () => done(), {once: true});"
+                        + " location.hash = " + Browser.quoted("#/" + view) + "; })");
+                browser.awaitText("#problem", "not known at present", "This node is starting");
+                String withoutEvents = view.equals("overview") ? "#work" : "#view";
+                assertThat(browser.text(withoutEvents))
+                        .as(view)
+                        .doesNotContainPattern("\\b0\\b|No |Nothing|no such|not stored|no stored|no batch");
+            }
+            browser.awaitText("#running", "not known at present");
+            for (String section : List.of("/schedules", "/durable", "/batches/y", "/limits", "/members")) {
+                await().untilAsserted(() -> assertThat(
+                                HTTP.get(endpoint + section).statusCode())
+                        .as(section)
+                        .isEqualTo(503));
+            }
+        };
+        nodes.start(StartingSlowly.class, "paying", properties);
+        try {
+            browser.awaitText("[data-key='unresolved failures']", "1");
+            assertThat(browser.text("#problem")).isEmpty();
+
+            nodes.bean("paying", FlakyDatabase.class).disconnect();
+            browser.awaitText("[data-key='unresolved failures']", "not known at present");
+        } finally {
+            nodes.bean("paying", FlakyDatabase.class).reconnect();
             nodes.stop("paying");
         }
     }

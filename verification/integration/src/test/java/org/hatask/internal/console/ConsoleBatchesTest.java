@@ -55,6 +55,23 @@ class ConsoleBatchesTest extends ConsoleFixture {
         @HaTask(delivery = Delivery.DURABLE)
         public void close(BatchResult batch) {}
 
+        @HaTask(delivery = Delivery.DURABLE, then = "books.sum")
+        public void region(int shard) {
+            nodes.bean("batches", HaTasks.class).prepare("books.shard", shard).submit();
+        }
+
+        @HaTask(delivery = Delivery.DURABLE, then = "books.close")
+        public void tolerant() {
+            nodes.bean("batches", HaTasks.class).prepare("books.shard", 0).submit();
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void sum(BatchResult batch) {
+            if (!batch.allSucceeded()) {
+                throw new IllegalStateException("a shard is missing");
+            }
+        }
+
         @Scheduled(cron = "0 0 2 29 2 *", zone = "UTC")
         @HaTask(then = "books.close")
         public void nightly() {
@@ -152,6 +169,48 @@ class ConsoleBatchesTest extends ConsoleFixture {
             browser.awaitText("#tools", "CANCELLED");
             order("retry", children.get(3));
             browser.awaitTrue("/^2 of 2(?!.*failed)/s.test(document.querySelector('.batch-progress').innerText)");
+        } finally {
+            nodes.stop("batches");
+        }
+    }
+
+    @Test
+    void aBatchShowsItsInnerBatchesAndItsRetryNamesThoseWithFailures() throws Exception {
+        HaTasks durable =
+                nodes.start(Batched.class, "batches", "ha.cluster=nested").getBean(HaTasks.class);
+        try {
+            List<String> regions = new ArrayList<>();
+            String id = durable.batch(
+                    "books.close",
+                    () -> List.of(5, 0)
+                            .forEach(shard -> regions.add(
+                                    durable.prepare("books.region", shard).submit().id())));
+            open("batches");
+            browser.goTo("#/batches/batch?id=" + id);
+            browser.awaitText("#details", "2 of 2", "1 failed");
+            browser.awaitText("#inner tbody tr:nth-child(1)", regions.get(1), "FAILED", "1 of 1", "1 failed");
+            browser.awaitText("#inner tbody tr:nth-child(2)", regions.get(0), "SUCCEEDED", "1 succeeded");
+            assertThat(browser.text("#failures"))
+                    .contains("1 inner batch has failures", "1 child whose inner batch has failed")
+                    .doesNotContain("No failed child", "cancelled");
+            judge("inner-batches");
+
+            browser.click("#inner tbody th a");
+            browser.awaitText("#failures", "the shard is locked");
+            browser.evaluate("history.back()");
+            browser.awaitText("#inner", regions.get(0));
+            browser.click("#tools [data-action=retry]");
+            browser.awaitText("#confirm-text", "1 inner batch has failures: books.region → books.sum");
+            browser.click("#confirm-yes");
+            browser.awaitText("#details", "2 succeeded");
+
+            // The outer batch counts no failure if the inner batch has succeeded in spite of its failed children.
+            String tolerant = durable.batch(
+                    "books.close", () -> durable.prepare("books.tolerant").submit());
+            browser.goTo("#/batches/batch?id=" + tolerant);
+            browser.awaitText("#inner", "SUCCEEDED", "1 failed");
+            browser.awaitText("#tools", "SUCCEEDED", "Retry failed");
+            assertThat(browser.text("#failures")).doesNotContain("No failed child");
         } finally {
             nodes.stop("batches");
         }

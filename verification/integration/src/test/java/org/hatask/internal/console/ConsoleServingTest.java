@@ -163,7 +163,7 @@ class ConsoleServingTest extends DeskFixture {
 
     @ParameterizedTest
     @EnumSource
-    void behindSpringSecurityACommandWorksWithASessionAndItsCsrfToken(Stack stack) {
+    void behindSpringSecurityACommandWorksWithASessionAndAfterAnotherLogin(Stack stack) {
         stack.start(
                 stack.guarded,
                 "guarded",
@@ -193,10 +193,33 @@ class ConsoleServingTest extends DeskFixture {
                         assertThat(action.kind()).isEqualTo(CommandKind.DRAIN);
                         assertThat(action.by()).isEqualTo("olga");
                     });
+
+            logInAgainWithoutReloading();
+            confirm(button("Resume guarded"));
+            await().until(() -> !isDrained("guarded"));
         } finally {
             nodes.execute("n1", CommandKind.RESUME, "guarded");
             nodes.stop("guarded");
         }
+    }
+
+    /** Changes the cookies as another tab does. The next poll waits meanwhile, because its response could replace the new session. */
+    private static void logInAgainWithoutReloading() {
+        browser.evaluate("""
+            new Promise((done, failed) => {
+              const original = window.fetch;
+              const submitForm = async (path, fields) => {
+                const html = await (await original(path, {headers: {Accept: 'text/html'}})).text();
+                const _csrf = /name="_csrf"[^>]* value="([^"]+)"/.exec(html)[1];
+                await original(path, {method: 'POST', body: new URLSearchParams({...fields, _csrf}), redirect: 'manual'});
+              };
+              window.fetch = async (...request) => {
+                await submitForm('/logout').then(() => submitForm('/login', {username: 'olga', password: 'secret'})).then(done, failed);
+                window.fetch = original;
+                return original(...request);
+              };
+            })\
+            """);
     }
 
     @ParameterizedTest

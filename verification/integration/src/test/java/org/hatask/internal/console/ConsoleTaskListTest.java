@@ -8,6 +8,7 @@ import static org.hatask.internal.console.Shops.startShop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
@@ -16,11 +17,14 @@ import org.hatask.Limit;
 import org.hatask.SnoozeException;
 import org.hatask.TaskKey;
 import org.hatask.TaskState;
+import org.hatask.integration.FlakyDatabase;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
+import org.hatask.internal.actuator.stored.TaskCountsCache;
 import org.hatask.internal.console.Shops.Mail;
 import org.hatask.internal.console.Shops.Printer;
 import org.hatask.internal.console.Shops.Printing;
+import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
@@ -218,6 +222,61 @@ class ConsoleTaskListTest extends ConsoleFixture {
         } finally {
             nodes.bean("printing", Printer.class).finish();
             nodes.stop("printing");
+        }
+    }
+
+    @Test
+    void aTaskNamesTheFirstTaskOfItsKeyOrThePauseForWhichItWaits() {
+        HaTasks durable =
+                nodes.start(Limited.class, "limited", "ha.cluster=delayed").getBean(HaTasks.class);
+        try {
+            String first = durable.prepare("ledger.apply", "acc", 1)
+                    .startAfter(Duration.ofDays(2))
+                    .submit()
+                    .id();
+            String second = durable.prepare("ledger.apply", "acc", 2).submit().id();
+            open("limited", "tasks");
+
+            browser.awaitText("[data-key='" + second + "']", "waits for the first task of its key, which is due");
+            assertThat(browser.text("[data-key='" + first + "']")).doesNotContain("waits");
+            browser.goTo("#/tasks/task?id=" + second);
+            browser.awaitText("[data-key='Waits for']", "the first task of its key, which is due");
+            browser.click("[data-key='Waits for'] a");
+            browser.awaitText("#title", first);
+
+            nodes.bean("limited", TaskManager.class).commands().pause("ledger.apply");
+            browser.awaitText("[data-key='Waits for']", "is paused");
+        } finally {
+            nodes.stop("limited");
+        }
+    }
+
+    @Test
+    void slowCountsShowTheirAgeAndAreRenewedAfterACommand() {
+        HaTasks durable = startShop();
+        CompletableFuture<Void> mayCount = new CompletableFuture<>();
+        try {
+            sendMails(durable, 4);
+            nodes.bean("shop", FlakyDatabase.class).intercept((operation, phase) -> {
+                if (StackWalker.getInstance()
+                        .walk(frames -> frames.anyMatch(
+                                frame -> frame.getClassName().equals(TaskCountsCache.class.getName())))) {
+                    mayCount.join();
+                }
+            });
+            browser.open(page("shop") + "#/tasks?task=mail.send");
+            // The page says so after ten seconds, so these counts stay in the cache for more than three minutes.
+            browser.awaitText("#problem", "not known at present", "responds slowly");
+            mayCount.complete(null);
+            browser.awaitText("#durable-note", "the numbers were counted", " ago");
+            assertThat(browser.text("[data-key=chip-Failed] b")).isEqualTo("3");
+
+            confirm("#durable tbody tr:last-child [data-action=retry]");
+
+            browser.awaitText("[data-key=chip-Failed] b", "2");
+        } finally {
+            mayCount.complete(null);
+            nodes.stop("shop");
         }
     }
 

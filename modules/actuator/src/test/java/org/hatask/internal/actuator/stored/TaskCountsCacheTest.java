@@ -13,12 +13,14 @@ class TaskCountsCacheTest {
 
     private final AtomicLong now = new AtomicLong();
     private final AtomicInteger counted = new AtomicInteger();
+    private final AtomicInteger commands = new AtomicInteger();
     private final TaskCountsCache<TaskCounts> counts = new TaskCountsCache<>(
             () -> {
                 counted.incrementAndGet();
                 now.addAndGet(Duration.ofSeconds(2).toNanos());
                 return new TaskCounts(Map.of(), Map.of(), 0);
             },
+            commands::get,
             now::get);
 
     @Test
@@ -29,5 +31,18 @@ class TaskCountsCacheTest {
         }
 
         assertThat(counted).hasValueBetween(5, 10);
+    }
+
+    @Test
+    void countsHaveTheirAgeAndACommandRenewsThem() {
+        counts.get();
+        now.addAndGet(Duration.ofSeconds(30).toNanos());
+        assertThat(counts.get().age()).hasSeconds(32);
+
+        commands.incrementAndGet();
+
+        assertThat(counts.get().age()).hasSeconds(2);
+        assertThat(counts.get().age()).hasSeconds(2);
+        assertThat(counted).hasValue(2);
     }
 }
