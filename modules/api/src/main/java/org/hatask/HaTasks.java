@@ -158,6 +158,9 @@ public interface HaTasks {
      * Returns one page of the tasks with this name and {@link TaskKey}, newest submission first. Idempotency keys do not match.
      * Keys are compared as texts, so the {@code BigDecimal} values {@code 1.0} and {@code 1.00} differ.
      *
+     * <p>Like {@link #cancelByKey} and {@link #deleteByKey}, this method does not find tasks that were submitted before their method
+     * had a key, or rows that are corrupt or that this node cannot decrypt.
+     *
      * @param task the name of a task with {@link Delivery#DURABLE}
      * @param key the argument of the {@code @TaskKey} parameter; numbers are widened as in a Java call, so {@code 42} matches a
      *     {@code long}
