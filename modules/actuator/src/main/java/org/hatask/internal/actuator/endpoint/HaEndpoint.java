@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.internal.actuator.report.ClusterStatistics;
 import org.hatask.internal.actuator.report.HaReport;
 import org.hatask.internal.actuator.stored.BatchOperations;
@@ -68,6 +69,7 @@ public class HaEndpoint {
     private final ScheduleOperations schedules;
     private final BatchOperations batches;
     private final LimitOperations limits;
+    private final AtomicLong finishedCommands = new AtomicLong();
 
     /**
      * @param isEncrypted whether the task store is encrypted
@@ -85,7 +87,11 @@ public class HaEndpoint {
         this.commandHandler = cluster.commands();
         this.groups = cluster.groupCommands();
         this.recorder = new CommandRecorder(commandHandler, cluster.state(), isEncrypted);
-        TaskCountsCache<TaskCounts> counts = new TaskCountsCache<>(manager.reads()::counts, System::nanoTime);
+        // The history also has the commands that a load balancer has sent to other nodes.
+        TaskCountsCache<TaskCounts> counts = new TaskCountsCache<>(
+                manager.reads()::counts,
+                () -> List.of(finishedCommands.get(), cluster.state().view().commands().history()),
+                System::nanoTime);
         this.tasks = new DurableTaskReader(manager, manager.reads(), counts, showsValues);
         this.taskCommands = new DurableTaskCommands(manager, durable);
         this.schedules = new ScheduleOperations(manager);
@@ -176,6 +182,11 @@ public class HaEndpoint {
         boolean needsStatistics =
                 Set.of("members", "tasks", "components", "events").contains(section);
         HaReport report = needsStatistics ? reporter.report() : reporter.report(ClusterStatistics.NONE);
+        if (report.members().isEmpty() && (section.equals("members") || section.equals("groups"))) {
+            return new WebEndpointResponse<>(
+                    Map.of("message", "The " + section + " are not known at present, because this node has not joined."),
+                    503);
+        }
         return switch (section) {
             case "cluster", "topology" -> new ClusterSection(report.cluster(), report.topology());
             case "architecture" -> report.architecture();
@@ -367,13 +378,15 @@ public class HaEndpoint {
         parameters.put("rate", rate);
         String section = String.join("/", path);
         SectionCommand command = recorder.received(nameOf(caller), why, section, action, parameters);
-        return respond(() -> recorder.run(command, () -> switch (section) {
+        Object response = respond(() -> recorder.run(command, () -> switch (section) {
             case "durable" -> taskCommands.command(action, id, filter, atMost);
             case "schedules" -> schedules.command(action, task, id, cron, zone, scheduledTime, skipMissed);
             case "batches" -> batches.command(action, id);
             case "limits" -> limits.command(action, name, concurrency, rate);
             default -> throw new StoreRequests.RequestException(404, "This section has no commands.");
         }));
+        finishedCommands.incrementAndGet();
+        return response;
     }
 
     private static String nameOf(SecurityContext caller) {
