@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TaskReads;
 import org.hatask.internal.durable.admin.ErrorGroup;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param unreadable whether the task waits for a node that can read its values
  * @param waitsForSlot whether the task is due, and the slots for its name are full
  * @param waitsAsSuspect whether the task is due, but was in a crash and must not join the suspected tasks that the nodes run
+ * @param superseded whether the task is a failed scheduled run whose failure another run, or the removal of its schedule, has resolved
  * @param snoozeReason why the task waits, if its method has asked for the wait
  * @param errorGroup the id of the {@link ErrorGroup} of the error
  */
@@ -50,6 +52,7 @@ public record DurableTaskInfo(
         @Nullable Instant expiresAt,
         @Nullable Instant endedAt,
         @Nullable Instant failedAt,
+        boolean superseded,
         @Nullable String node,
         int attempts,
         int maxAttempts,
@@ -62,20 +65,29 @@ public record DurableTaskInfo(
     public record FirstOfKey(String id, TaskState state, Instant dueAt) {}
 
     static DurableTaskInfo of(TaskRecord task, TaskReads reads) {
-        return of(task, reads, reads.firstOfKeys(List.of(task)).get(task.id()), null);
+        return listOf(List.of(task), reads, /* showsValues= */ false).getFirst();
     }
 
     /** Describes the tasks of a list. A summary has no arguments to show. */
     static List<DurableTaskInfo> listOf(List<TaskRecord> tasks, TaskReads reads, boolean showsValues) {
         Map<String, TaskRecord> firstOfKeys = reads.firstOfKeys(tasks);
+        Set<String> superseded = reads.supersededRuns(tasks);
         return tasks.stream()
                 .map(task -> of(
-                        task, reads, firstOfKeys.get(task.id()), showsValues ? TaskValues.argumentsInList(task) : null))
+                        task,
+                        reads,
+                        firstOfKeys.get(task.id()),
+                        superseded.contains(task.id()),
+                        showsValues ? TaskValues.argumentsInList(task) : null))
                 .toList();
     }
 
     private static DurableTaskInfo of(
-            TaskRecord task, TaskReads reads, @Nullable TaskRecord first, @Nullable String arguments) {
+            TaskRecord task,
+            TaskReads reads,
+            @Nullable TaskRecord first,
+            boolean superseded,
+            @Nullable String arguments) {
         String taskKey = task.flow().key();
         return new DurableTaskInfo(
                 task.id(),
@@ -100,6 +112,7 @@ public record DurableTaskInfo(
                 task.expiresAt(),
                 task.endedAt(),
                 task.failedAt(),
+                superseded,
                 task.view().node(),
                 task.attempt(),
                 task.maxAttempts(),

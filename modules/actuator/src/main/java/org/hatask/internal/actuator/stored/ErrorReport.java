@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,7 +39,8 @@ public record ErrorReport(
     /**
      * The tasks of one {@link ErrorGroup}.
      *
-     * @param unresolved how many of the failures an operator has not dismissed
+     * @param unresolved how many of the failures are neither dismissed nor superseded
+     * @param superseded how many of the tasks are {@linkplain DurableTaskInfo#superseded superseded} scheduled runs
      * @param first the time of the earliest failure
      * @param last the time of the latest failure
      * @param examples the tasks that have failed last
@@ -49,6 +51,7 @@ public record ErrorReport(
             String pattern,
             int count,
             long unresolved,
+            long superseded,
             Instant first,
             Instant last,
             List<DurableTaskInfo> examples) {}
@@ -61,8 +64,9 @@ public record ErrorReport(
                         task -> ErrorGroup.of(Objects.requireNonNull(task.failure())),
                         LinkedHashMap::new,
                         Collectors.toList()));
+        Set<String> superseded = reads.supersededRuns(page.tasks());
         List<Group> groups = tasksByGroup.entrySet().stream()
-                .map(group -> group(group.getKey(), group.getValue(), reads))
+                .map(group -> group(group.getKey(), group.getValue(), superseded, reads))
                 .sorted(Comparator.comparingInt(Group::count).reversed())
                 .toList();
         return new ErrorReport(
@@ -72,19 +76,17 @@ public record ErrorReport(
                 Objects.toString(page.next(), null));
     }
 
-    private static Group group(ErrorGroup group, List<TaskRecord> latestFirst, TaskReads reads) {
+    private static Group group(ErrorGroup group, List<TaskRecord> latestFirst, Set<String> superseded, TaskReads reads) {
         return new Group(
                 group.id(),
                 group.type(),
                 group.pattern(),
                 latestFirst.size(),
                 latestFirst.stream().filter(task -> task.failedAt() != null).count(),
+                latestFirst.stream().map(TaskRecord::id).filter(superseded::contains).count(),
                 failureTime(latestFirst.get(latestFirst.size() - 1)),
                 failureTime(latestFirst.get(0)),
-                latestFirst.stream()
-                        .limit(MAX_EXAMPLES)
-                        .map(task -> DurableTaskInfo.of(task, reads))
-                        .toList());
+                DurableTaskInfo.listOf(latestFirst.stream().limit(MAX_EXAMPLES).toList(), reads, /* showsValues= */ false));
     }
 
     /** A task that waits for a retry has neither an end nor the time of a permanent failure, and a dismissed task has lost the latter. */

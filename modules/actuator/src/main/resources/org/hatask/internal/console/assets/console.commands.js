@@ -9,7 +9,7 @@ let bulk = null;
 
 const HINTS_FOR_NO_MATCH = {
   Run: ' Tasks that are already due are left out.',
-  Cancel: ' Dismissed tasks and tasks that were already asked to stop are left out.',
+  Cancel: ' Dismissed and superseded tasks are left out, and so are tasks that were already asked to stop.',
   Dismiss: ' A task that halts an ordered key must be retried or cancelled.',
   Delete:
     ' The tasks of a batch are deleted with their batch. A task that is unfinished or halts an ordered key must be cancelled first.',
@@ -33,7 +33,8 @@ export function actionCell(...buttons) {
  * @param label the text of the button, if that is not the verb
  * @param effect describes the consequences, as the tooltip and in the dialog
  * @param detail a further line in the dialog, such as the id of the subject
- * @param fields the text fields of the dialog, each with its `name` in the request, a `label` and an optional first `value`
+ * @param fields the fields of the dialog, each with its `name` in the request, a `label` and an optional first `value`. The value of a
+ *     field with `isCheckbox` is 'true' or null
  * @param nodes the node ids to choose from in the dialog; omitted for no choice
  * @param body returns the rest of the request besides the action, the reason and the fields, given the `node` of the dialog
  * @param action the name of the command in the endpoint, if that is not the verb
@@ -184,8 +185,10 @@ async function confirmed({ verb, subject, effect, detail, fields = [], nodes = [
   // A button that is only named Cancel or Dismiss seems to close the dialog.
   show($('confirm-yes'), `Yes, ${verb.toLowerCase()}`);
   show($('confirm-error'), rejected?.error);
-  const inputs = fields.map(({ name, value }) =>
-    h('input', { type: 'text', name, autocomplete: 'off', value: rejected ? rejected.values[name] : value }),
+  const inputs = fields.map(({ name, value, isCheckbox }) =>
+    isCheckbox
+      ? h('input', { type: 'checkbox', name, value: 'true', checked: Boolean(rejected?.values[name]) })
+      : h('input', { type: 'text', name, autocomplete: 'off', value: rejected ? rejected.values[name] : value }),
   );
   $('confirm-fields').replaceChildren(...inputs.map((input, i) => h('label', null, fields[i].label, ' ', input)));
   reason.value = rejected?.why ?? '';
@@ -198,7 +201,9 @@ async function confirmed({ verb, subject, effect, detail, fields = [], nodes = [
   // After an error, a key press must not replace a field that was right.
   inputs[0]?.[rejected ? 'focus' : 'select']();
   await new Promise(closed => dialog.addEventListener('close', closed, { once: true }));
-  const values = Object.fromEntries(inputs.map(input => [input.name, input.value.trim() || null]));
+  const values = Object.fromEntries(
+    inputs.map(input => [input.name, input.type === 'checkbox' && !input.checked ? null : input.value.trim() || null]),
+  );
   return dialog.returnValue === 'yes' ? { values, why: reason.value.trim() || null, node: choice.value } : null;
 }
 

@@ -14,7 +14,7 @@ export function url(path, params = {}) {
 export const taskUrl = id => url('tasks/task', { id });
 export const scheduleUrl = (name, id) => url('schedules/schedule', { task: name, id });
 export const batchUrl = id => url('batches/batch', { id });
-/** Returns the URL of the failures that are not dismissed, for one name or for all names. */
+/** Returns the URL of the unresolved failures, for one name or for all names. */
 export const failuresUrl = name => url('tasks', { task: name, state: 'FAILED,PARKED', unresolved: 'true' });
 
 /** Returns a query string with its question mark. Parameters without a value are omitted. */

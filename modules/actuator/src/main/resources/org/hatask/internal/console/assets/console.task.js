@@ -275,6 +275,7 @@ function details(
       Snoozed: task.snoozeReason,
       Expires: task.expiresAt && moment(task.expiresAt, now),
       Finished: task.endedAt && moment(task.endedAt, now),
+      Failure: resolution(task),
       Attempts: attemptCount(task),
       Progress: task.progress,
       Key: keyLink(task.key),
@@ -315,7 +316,7 @@ export function taskTable(tasks, now, withNames = true) {
               task.haltedBy ? ['waits, because ', haltingTask(task), ' halts its key'] : waitText(task, now),
             ),
           task.failedAt && h('small', null, `failed ${moment(task.failedAt, now)}`),
-          task.state === 'FAILED' && !task.failedAt && h('small', null, 'dismissed'),
+          resolution(task) && h('small', null, resolution(task)),
         ),
         cell('Submitted', moment(task.submittedAt, now), h('small', null, `by ${task.submittedBy}`)),
         cell('Node', task.node ?? unknown()),
@@ -325,6 +326,11 @@ export function taskTable(tasks, now, withNames = true) {
       ),
     ),
   );
+}
+
+/** Returns why a failed task no longer needs an operator, or false. */
+function resolution({ state, failedAt, superseded }) {
+  return state === 'FAILED' && !failedAt && (superseded ? 'superseded' : 'dismissed');
 }
 
 function isWaiting({ state, unreadable }) {

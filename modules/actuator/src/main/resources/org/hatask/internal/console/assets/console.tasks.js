@@ -177,7 +177,9 @@ function nameTools(name, { byTask, pausedTasks }) {
   return [
     link(url('schedules', { task: name }), 'Schedules of this name'),
     pausedTasks.includes(name)
-      ? [badge('warn', 'PAUSED'), forName('Resume', 'The waiting tasks of this name start again.')]
+      ? [badge('warn', 'PAUSED'), forName('Resume', 
+            'The waiting tasks of this name start again. Its schedules catch up on missed times at once, unless you first skip those times in the list of schedules.',
+          )]
       : name in byTask &&
         forName(
           'Pause',
@@ -270,6 +272,7 @@ function fullSlots({ waitingForSlots }, name) {
 function errorGroups({ groups, types, omitted, next }, params, now, areRetries) {
   const urlOf = error => url('tasks', { ...params, error, after: null });
   const count = value => number(value) + (next ? '+' : '');
+  const part = (value, kind) => value > 0 && h('small', null, `${number(value)} ${kind}`);
   const rows = groups.map(group =>
     h(
       'tr',
@@ -278,9 +281,8 @@ function errorGroups({ groups, types, omitted, next }, params, now, areRetries) 
       figure(
         'Tasks',
         failed(count(group.count)),
-        !areRetries &&
-          group.unresolved < group.count &&
-          h('small', null, `${number(group.count - group.unresolved)} dismissed`),
+        part(group.superseded, 'superseded'),
+        !areRetries && part(group.count - group.unresolved - group.superseded, 'dismissed'),
       ),
       cell('First', moment(group.first, now)),
       cell('Last', moment(group.last, now)),
@@ -398,7 +400,7 @@ function conditionsOf({ key, error, unresolved, failedFrom, failedBefore }, grou
   return [
     key && ['key', `key: ${key}`],
     error && ['error', `error: ${group ? group.pattern || group.type : error}`],
-    unresolved && ['unresolved', 'not dismissed'],
+    unresolved && ['unresolved', 'unresolved'],
     failedFrom && ['failedFrom', `failed from ${moment(failedFrom, now)}`],
     failedBefore && ['failedBefore', `failed before ${moment(failedBefore, now)}`],
   ].filter(Boolean);
@@ -447,7 +449,7 @@ function bulkCommands(params, conditions) {
     forStates(
       'Retry',
       FAILED,
-      `Each task runs again with all its attempts, and skips its finished steps. This ${filter.unresolved === 'false' ? 'includes' : 'leaves out'} dismissed tasks.`,
+      `Each task runs again with all its attempts, and skips its finished steps. This ${filter.unresolved === 'false' ? 'includes' : 'leaves out'} dismissed and superseded tasks.`,
     ),
     forStates('Cancel', OPEN_OR_FAILED, cancelEffect(filter.state)),
     forStates(

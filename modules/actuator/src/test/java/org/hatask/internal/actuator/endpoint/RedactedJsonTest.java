@@ -54,7 +54,7 @@ class RedactedJsonTest {
     void theStartOfAnErrorIsHiddenEvenIfItLooksLikeAClass() {
         ErrorGroup error = ErrorGroup.of(new TaskFailure(TaskFailure.Kind.THREW, "jane.doe: unknown login", null));
         ErrorReport.Group group = new ErrorReport.Group(
-                error.id(), error.type(), error.pattern(), 1, 1, Instant.EPOCH, Instant.EPOCH, List.of());
+                error.id(), error.type(), error.pattern(), 1, 1, 0, Instant.EPOCH, Instant.EPOCH, List.of());
 
         assertThat(RedactedJson.convert(new ErrorReport(List.of(group), Map.of(error.type(), 1), 0, null)))
                 .asString()
