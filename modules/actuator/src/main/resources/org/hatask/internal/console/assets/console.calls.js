@@ -60,8 +60,9 @@ export function declaration(task) {
 
 function nodesOf({ nodes, missingOn }) {
   const missing = Object.entries(missingOn);
+  const all = nodes.length + missing.length;
   return [
-    `${nodes.length} of ${nodes.length + missing.length}`,
+    all === 0 ? unknown('none known') : `${nodes.length} of ${all}`,
     missing.length > 0 && h('small', null, missing.map(([node, lack]) => `${node} ${lack}`).join(', ')),
   ];
 }
