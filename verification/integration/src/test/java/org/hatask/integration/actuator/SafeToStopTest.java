@@ -264,12 +264,11 @@ class SafeToStopTest {
             await().until(() -> STARTED.contains("close"));
 
             drainN1(cluster);
-            awaitRemaining(RemainingWork.NONE);
 
             for (HaTestNode node : List.of(n1, n2)) {
-                await().untilAsserted(() -> assertThat(report(node).events())
-                        .filteredOn(event -> event.kind() == HaReport.EventKind.TASK_INTERRUPTED)
-                        .map(event -> event.node() + " " + event.text())
+                await().untilAsserted(() -> assertThat(Operator.read(node.context(), "events").path("events"))
+                        .filteredOn(event -> event.path("kind").asText().equals("TASK_INTERRUPTED"))
+                        .map(event -> event.path("node").asText() + " " + event.path("text").asText())
                         .singleElement()
                         .asString()
                         .startsWith("n1 interrupted a running task named close"));

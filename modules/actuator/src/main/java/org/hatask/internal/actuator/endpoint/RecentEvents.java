@@ -103,7 +103,10 @@ public final class RecentEvents implements ClusterListener {
                 .forEach(action -> departures.forget(action.node()));
         List<String> members = after.members().stream().map(Node::incarnation).toList();
         unreachable.retainAll(members);
-        recordedInterruptions.keySet().retainAll(members);
+        // A node that has lost its session returns with the same counts, so they are kept for a while.
+        if (recordedInterruptions.size() > members.size() + MAX_EVENTS) {
+            recordedInterruptions.keySet().retainAll(members);
+        }
         Master master = after.master();
         if (master != null && !master.equals(before.master())) {
             add(
@@ -239,7 +242,7 @@ public final class RecentEvents implements ClusterListener {
             int added = all.count() - recorded.getOrDefault(task, 0);
             if (added > 0) {
                 recorded.put(task, all.count());
-                String text = "interrupted a running task named " + task + ", because the node stopped being its master";
+                String text = "interrupted a running task named " + task + ", because its mastership ended";
                 append(new HaReport.EventInfo(
                         Instant.ofEpochMilli(all.lastMillis()),
                         HaReport.EventKind.TASK_INTERRUPTED,

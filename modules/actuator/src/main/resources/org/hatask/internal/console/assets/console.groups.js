@@ -25,19 +25,22 @@ import { moment, number } from './console.text.js';
 const PAGE = 50;
 const COMPONENT_TONES = { RUNNING: 'ok', STARTING: 'info', STOPPING: 'info', STANDBY: 'warn', UNKNOWN: 'warn' };
 
-/** States what a hand-over does to the running tasks of the former master. */
-export const HAND_OVER =
-  'MASTER tasks that do not finish in time are interrupted, by default after 12 to 20 seconds. ' +
-  'Stored tasks then start again on the next master, unless they have onNodeLoss = FAIL.';
+/** States what a hand-over does to the running tasks of the former master. A primary runs all tasks as MASTER tasks. */
+export function handOver(word = 'master') {
+  return (
+    `${word === 'primary' ? 'Tasks' : 'MASTER tasks'} that do not finish in time are interrupted, by default after 12 to 20 seconds. ` +
+    `Stored tasks then start again on the next ${word}, unless they have onNodeLoss = FAIL.`
+  );
+}
 
 /** Describes how a promoted node gets the mastership, given the member that holds it now. */
-export function takeOver(master) {
+export function takeOver(master, word) {
   if (!master) {
     return 'It replaces no running node.';
   }
   return master.health.status === 'UNREACHABLE'
     ? `${master.id} cannot be reached. If it has failed, the change must wait until its session has expired.`
-    : `${master.id} hands over. ${HAND_OVER}`;
+    : `${master.id} hands over. ${handOver(word)}`;
 }
 
 /** Renders the groups: first those without a master, then those with the most recent change. */
@@ -165,13 +168,13 @@ function groupCommands({ name, partitions, masters, drained = [] }, members, par
           (partition ? ' Another partition may move too, so that the nodes keep even shares.' : ''),
         seenEpoch,
       ),
-      forNodes('Demote', replaceable(owners), `Another node becomes master of the ${kind}. ${HAND_OVER}`, seenEpoch),
+      forNodes('Demote', replaceable(owners), `Another node becomes master of the ${kind}. ${handOver()}`, seenEpoch),
     ],
     !partition && [
       forNodes(
         'Drain',
         replaceable(eligible),
-        `The node is not master of the group until you resume it, also after a restart. ${HAND_OVER}`,
+        `The node is not master of the group until you resume it, also after a restart. ${handOver()}`,
       ),
       forNodes('Resume', drained, 'The node may be master of the group again.'),
     ],

@@ -2,7 +2,7 @@
 
 import { actionCell, command, commandsColumn, isConnected } from './console.commands.js';
 import { h } from './console.dom.js';
-import { components, groups, HAND_OVER, takeOver } from './console.groups.js';
+import { components, groups, handOver, takeOver } from './console.groups.js';
 import {
   badge,
   cell,
@@ -300,7 +300,7 @@ function nodeCommands(node, report) {
       nodeCommand(
         'Promote',
         node,
-        `The node becomes ${word}. ${takeOver(all.find(({ id }) => id === master?.id))}`,
+        `The node becomes ${word}. ${takeOver(all.find(({ id }) => id === master?.id), word)}`,
         { epoch: master?.epoch, warnings: [healthWarning(node, report), promoteWarning(node, report)] },
       ),
     isMaster &&
@@ -308,7 +308,7 @@ function nodeCommands(node, report) {
       nodeCommand(
         'Demote',
         node,
-        `The node stops being ${word}, and ${isManual ? `there is no ${word} until a node is promoted` : 'another node is elected'}. ${HAND_OVER}`,
+        `The node stops being ${word}, and ${isManual ? `there is no ${word} until a node is promoted` : 'another node is elected'}. ${handOver(word)}`,
         { epoch: master?.epoch },
       ),
     node.state === 'UP' &&
@@ -319,7 +319,7 @@ function nodeCommands(node, report) {
         node,
         'The node gets no new tasks, except calls that go to every node, and its readiness probe fails. ' +
           (isMaster || node.leads
-            ? `It hands over its masterships. ${HAND_OVER} Its other tasks can finish. `
+            ? `It hands over its masterships. ${handOver(word)} Its other tasks can finish. `
             : `It finishes its running tasks, and does not become ${word}. `) +
           'This lasts until you resume the node, also after a restart.',
         {
@@ -340,13 +340,14 @@ function healthWarning(node, report) {
   );
 }
 
-/** Warns if the drain leaves only one node that can be master. */
+/** Warns if the drain leaves no node that could replace the master. */
 function lastSpareWarning(node, report) {
   const all = candidates(report);
   const word = masterWord(report);
+  const spares = all.filter(({ id }) => id !== node.id && id !== report.master?.id);
   return (
     all.some(({ id }) => id === node.id) &&
-    all.length <= 2 &&
+    spares.length < (node.id === report.master?.id ? 2 : 1) &&
     `no ${word === 'primary' ? 'backup' : 'node'} is left to take over if the ${word} fails.`
   );
 }

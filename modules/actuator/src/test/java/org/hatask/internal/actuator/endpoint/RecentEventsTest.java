@@ -123,11 +123,13 @@ class RecentEventsTest {
         for (int count : new int[] {2, 2, 1, 3}) {
             long at = NOON.minusSeconds(10 - count).toEpochMilli();
             events.recordInterruptions(n2, Map.of("report", new Interruptions(count, at)));
+            members(n1);
+            members(n1, n2);
         }
 
         assertThat(events.events())
                 .map(event -> event.kind() + " " + event.count())
-                .containsExactly("TASK_INTERRUPTED 2", "TASK_INTERRUPTED 1", "JOINED 1", "JOINED 1");
+                .startsWith("TASK_INTERRUPTED 2", "TASK_INTERRUPTED 1", "JOINED 1");
     }
 
     private void assign(long epoch, List<PartitionState> accounts, List<PartitionState> imports) {

@@ -195,7 +195,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
         } else {
             claims.remove(task);
         }
-        if (mayClaim && tryTakeRun(task, after, now)) {
+        // Check again, because a drain that came before the entry may have found no claim.
+        if (mayClaim && mayStart(task) && tryTakeRun(task, after, now)) {
             after = after.claim(self().incarnation(), now);
         }
         boolean written = (snapshot.record() == null || !after.equals(before)) && records.write(snapshot, after);
