@@ -129,6 +129,19 @@ public record OperatorCommands(
             return new Appointment(nodeId, incarnation, demoted, demotedIncarnation, actionId, previous, at, by);
         }
 
+        /** Returns the operator's name, or null if a node wrote the appointment without a command. */
+        public @Nullable String operator() {
+            return actionId == null ? null : by;
+        }
+
+        /** Describes this appointment as the cause of a hand-over, such as "alice promoted n2". */
+        public String describe() {
+            if (nodeId == null) {
+                return by + " demoted " + demoted;
+            }
+            return operator() == null ? nodeId + " was appointed automatically" : by + " promoted " + nodeId;
+        }
+
         /** Returns whether the given process has failed to start its duties under this appointment. */
         public boolean hasFailedOn(Node node) {
             return node.incarnation().equals(failedIncarnation);

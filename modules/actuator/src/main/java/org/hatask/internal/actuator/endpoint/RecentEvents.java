@@ -113,13 +113,13 @@ public final class RecentEvents implements ClusterListener {
                     HaReport.EventKind.MASTER,
                     master.nodeId(),
                     // In this node's first view, the master may have been promoted long ago.
-                    (before.members().isEmpty() ? "is" : "became") + " master in epoch " + master.epoch() + ": "
-                            + master.cause());
+                    (before.members().isEmpty() ? "is" : "became") + " master in epoch " + master.epoch() + " ("
+                            + master.cause() + ")");
         } else if (master == null && before.master() != null) {
             add(
                     HaReport.EventKind.NO_MASTER,
                     before.master().nodeId(),
-                    "is no longer master, epoch " + before.master().epoch() + " has ended; there is no master");
+                    "stopped being master in epoch " + before.master().epoch() + ", which left the cluster without a master");
         }
     }
 
@@ -131,7 +131,7 @@ public final class RecentEvents implements ClusterListener {
         if (isNew && !hasReturned) {
             departures.onJoined(node, clock.instant());
         }
-        add(HaReport.EventKind.JOINED, node.id(), "joined (" + node.uri() + ")");
+        add(HaReport.EventKind.JOINED, node.id(), (isNew ? "joined the cluster" : "was already a member") + " (" + node.uri() + ")");
     }
 
     private void recordDeparture(Node node, ClusterView before, ClusterView after) {
@@ -152,7 +152,7 @@ public final class RecentEvents implements ClusterListener {
                 switch (how) {
                     case IN_ORDER -> "shut down gracefully";
                     case VANISHED -> "left the cluster unexpectedly";
-                    case UNKNOWN -> "left";
+                    case UNKNOWN -> "left the cluster";
                 });
         // After a quick restart, a new incarnation with the same id is already a member.
         // This node is not missing either.
@@ -186,7 +186,7 @@ public final class RecentEvents implements ClusterListener {
                     HaReport.EventKind.STATE,
                     after.id(),
                     switch (after.state()) {
-                        case UP -> "accepts tasks again";
+                        case UP -> before.state() == NodeState.DRAINED ? "is no longer drained" : "is no longer about to stop";
                         case DRAINING -> "is about to stop";
                         case DRAINED -> "was drained by an operator";
                     });
@@ -217,7 +217,7 @@ public final class RecentEvents implements ClusterListener {
         add(
                 HaReport.EventKind.TASK_MOVED,
                 event.node(),
-                "lost a durable task " + event.task() + ", which is " + event.state() + " now");
+                "left a durable task named " + event.task() + " unfinished, which then became " + event.state());
     }
 
     /** Records when the status starts and stops blaming a node: the node is sick, or is a master that a hanging task blocks. */

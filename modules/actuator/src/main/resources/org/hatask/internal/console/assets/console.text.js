@@ -7,6 +7,7 @@ const TIME = timeFormat({ second: '2-digit' });
 const DAY = timeFormat({ day: 'numeric', month: 'short' });
 const DATE = timeFormat({ day: 'numeric', month: 'short', year: 'numeric' });
 const NUMBER = new Intl.NumberFormat('en-GB');
+const LIST = new Intl.ListFormat('en-GB');
 const HALF_YEAR_MILLIS = 182 * 24 * 3_600_000;
 const MAX_INDENT = 12;
 
@@ -111,6 +112,11 @@ export function megabytes(bytes) {
 
 export function plural(count, one, many) {
   return `${number(count)} ${count === 1 ? one : many}`;
+}
+
+/** Formats "a, b and c". Items that are false or empty are omitted. */
+export function list(items) {
+  return LIST.format(items.filter(Boolean));
 }
 
 /** Formats the sum of counts, with a plus sign if the store may have stopped one of the counts at the cap. */

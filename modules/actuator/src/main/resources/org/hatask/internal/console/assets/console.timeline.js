@@ -1,7 +1,7 @@
 // Draws the history of masters: a lane for each node, a bar for each epoch, and a band for each period without a master.
 
 import { $, h, s } from './console.dom.js';
-import { duration, moment } from './console.text.js';
+import { duration, list, moment } from './console.text.js';
 
 const LANE = 30;
 const AXIS = 24;
@@ -39,7 +39,7 @@ export function mastership(report, now) {
     last.ongoing = !report.masterless;
   }
   if (report.masterless) {
-    gaps.push({ begin: Date.parse(report.masterless.since), end: now, cause: 'there is no master', ongoing: true });
+    gaps.push({ begin: Date.parse(report.masterless.since), end: now, ongoing: true });
   }
   return { terms, gaps, groups: report.groups ?? [] };
 }
@@ -83,7 +83,7 @@ function drawing({ terms, gaps, groups }, members, begin, now, width) {
   const y = node => lanes.indexOf(node) * LANE;
   return s(
     'svg',
-    { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': ariaLabel(terms, gaps, now) },
+    { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': ariaLabel(terms, gaps) },
     lanes.map(node => [
       s('line', { class: 'lane', x1: left, x2: width, y1: y(node) + LANE / 2, y2: y(node) + LANE / 2 }),
       s('text', { class: 'lane-name', x: 0, y: y(node) + LANE / 2 + 4 }, short(node, left)),
@@ -100,8 +100,8 @@ function drawing({ terms, gaps, groups }, members, begin, now, width) {
           s(
             'title',
             null,
-            `${node} became master of ${names.slice(0, 10).join(', ')}${names.length > 10 ? ` and ${names.length - 10} more` : ''}` +
-              ` at ${moment(at, now)}: ${cause}`,
+            `${node} became master of ${list([...names.slice(0, 10), names.length > 10 && `${names.length - 10} more`])}` +
+              ` at ${moment(at, now)} (${cause}).`,
           ),
         ),
       ),
@@ -132,8 +132,8 @@ function bar(term, x, y, now) {
     s(
       'title',
       null,
-      `${term.node}, epoch ${term.epoch}: from ${moment(term.begin, now)} for ` +
-        `${duration(term.end - term.begin)}. ${term.cause}`,
+      `${term.node} became master of epoch ${term.epoch} at ${moment(term.begin, now)} (${term.cause}). ` +
+        `The epoch ${term.ongoing ? 'has lasted' : 'lasted'} ${duration(term.end - term.begin)}.`,
     ),
     s('rect', { x: from, y: y + 6, width: wide, height: LANE - 12, rx: Math.min(4, wide / 2) }),
     wide > 34 && s('text', { x: from + 7, y: y + LANE / 2 + 4 }, String(term.epoch)),
@@ -145,9 +145,15 @@ function band(gap, x, height) {
   return s(
     'g',
     { class: 'gap' },
-    s('title', null, `No master for ${duration(gap.end - gap.begin)}: ${gap.cause}`),
+    s('title', null, gapText(gap)),
     s('rect', { x: x(gap.end) - wide, y: 0, width: wide, height }),
   );
+}
+
+function gapText({ begin, end, cause, ongoing }) {
+  return ongoing
+    ? `There has been no master for ${duration(end - begin)}.`
+    : `There was no master for ${duration(end - begin)} (${cause}).`;
 }
 
 function ticks(begin, now, x, height, width) {
@@ -177,12 +183,8 @@ function short(name, width) {
   return name.length > most ? `${name.slice(0, most - 1)}…` : name;
 }
 
-function ariaLabel(terms, gaps, now) {
+function ariaLabel(terms, gaps) {
   const last = terms.at(-1);
   const open = gaps.find(gap => gap.ongoing);
-  return open
-    ? `No master for ${duration(now - open.begin)}`
-    : last
-      ? `${last.node} is master of epoch ${last.epoch}`
-      : 'No master is known yet';
+  return open ? gapText(open) : last ? `${last.node} is master of epoch ${last.epoch}` : 'No master is known yet';
 }

@@ -88,12 +88,31 @@ class RecentEventsTest {
 
         assertThat(recorded())
                 .containsExactly(
-                        "JOINED n1 joined (http://n1)",
-                        "JOINED n2 joined (http://n2)",
-                        "MASTER n1 became master in epoch 1: first master",
+                        "JOINED n1 joined the cluster (http://n1)",
+                        "JOINED n2 was already a member (http://n2)",
+                        "MASTER n1 became master in epoch 1 (first master)",
                         "STATE n2 is about to stop",
                         "LEFT n2 shut down gracefully",
-                        "NO_MASTER n1 is no longer master, epoch 1 has ended; there is no master");
+                        "NO_MASTER n1 stopped being master in epoch 1, which left the cluster without a master");
+    }
+
+    @Test
+    void joinsDrainsAndLostTasksAreSentences() {
+        Node n3 = node("n3", "c");
+        members(n1, n2, n3);
+        var drain = new OperatorCommands.DrainCommand(NOON, "ann", null);
+        cluster.setMembers(List.of(n1, n2, n3), OperatorCommands.NONE.withDrained("n3", drain));
+        members(n1, n2, n3);
+        members(n1, n2);
+        events.on(TaskReassignedEvent.of("desk.confirm", "t1", "n3", TaskState.PENDING));
+
+        assertThat(recorded())
+                .endsWith(
+                        "JOINED n3 joined the cluster (http://n3)",
+                        "STATE n3 was drained by an operator",
+                        "STATE n3 is no longer drained",
+                        "LEFT n3 left the cluster",
+                        "TASK_MOVED n3 left a durable task named desk.confirm unfinished, which then became PENDING");
     }
 
     private void concern(String id, String runbook, Severity severity, boolean ended) {
@@ -379,8 +398,8 @@ class RecentEventsTest {
         assertThat(events.events())
                 .map(event -> event.count() + " " + event.text())
                 .containsExactly(
-                        "1 joined (http://n1)",
-                        "1 joined (http://n2)",
+                        "1 joined the cluster (http://n1)",
+                        "1 was already a member (http://n2)",
                         "100 is no longer avoided",
                         "101 is avoided where possible: task mail keeps failing");
     }

@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.CommandHandler.Command;
 import org.hatask.internal.cluster.Labels;
@@ -17,6 +16,7 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.text.Phrases;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,8 +139,8 @@ record CommandRules(boolean operatorChoosesMaster) {
     }
 
     private static String notAMember(String nodeId, ClusterView view) {
-        return "There is no member " + nodeId + " now; members: "
-                + view.members().stream().map(Node::id).collect(Collectors.joining(", ")) + ".";
+        return "There is no member " + nodeId + " now. "
+                + Phrases.existing("member", view.members().stream().map(Node::id).toList());
     }
 
     /** Refuses a command while an earlier promotion or demotion is in progress. */

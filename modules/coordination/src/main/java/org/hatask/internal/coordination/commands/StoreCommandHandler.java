@@ -179,8 +179,8 @@ public final class StoreCommandHandler implements CommandHandler {
             } else {
                 finish(
                         CommandResult.FAILED,
-                        store.name()
-                                + " did not respond. The command may or may not have been stored. Check /actuator/ha.");
+                        "There was no response from " + store.name()
+                                + ". The command may or may not have been stored. Check /actuator/ha.");
             }
         }
 
@@ -215,7 +215,7 @@ public final class StoreCommandHandler implements CommandHandler {
                     case EXISTS, REFUSED, SESSION_ENDED ->
                         finish(
                                 CommandResult.REFUSED,
-                                store.name() + " rejected the command (" + response.detail()
+                                "The command was rejected by " + store.name() + " (" + response.detail()
                                         + "). Nothing was changed.");
                 }
             });
@@ -225,7 +225,7 @@ public final class StoreCommandHandler implements CommandHandler {
         private OperatorAction supersede(OperatorAction earlier) {
             return movesMaster(action) && movesMaster(earlier) && !earlier.id().equals(action.id())
                     ? earlier.withResult(
-                            CommandResult.FAILED, "Replaced by a later command of " + action.by() + ".", loop.now())
+                            CommandResult.FAILED, "The command was replaced by a later one from " + action.by() + ".", loop.now())
                     : earlier;
         }
 
@@ -290,7 +290,7 @@ public final class StoreCommandHandler implements CommandHandler {
                         "[{}] Unexpected error in an operator command; the command fails. Check /actuator/ha before you repeat it",
                         store.cluster(),
                         failure);
-                finish(CommandResult.FAILED, "Internal error, see the log of this node.");
+                finish(CommandResult.FAILED, "An internal error has occurred. See the log of this node.");
                 return null;
             });
         }
@@ -445,8 +445,8 @@ public final class StoreCommandHandler implements CommandHandler {
                         ? new OperatorCommands.Appointment(
                                 previous, null, null, null, null, null, loop.now(), "failed promotion of " + self.id())
                         : failed.withFailure(self, reason));
-        String message = self.id() + " could not start its master duties and is on standby again: " + reason
-                + (revert ? " " + previous + " is appointed as before." : "");
+        String message = self.id() + " could not start its master duties and is on standby again"
+                + (revert ? ", so " + previous + " is appointed as before" : "") + ": " + reason;
         return promotion
                 .map(action -> next.with(action.withResult(CommandResult.FAILED, message, loop.now())))
                 .orElse(next);

@@ -130,7 +130,7 @@ abstract class ElectedCandidacy implements Candidacy {
         if (session == null || currentAppointment == null || !currentAppointment.appoints(self)) {
             return;
         }
-        String message = "Node " + self.id() + " does not lead while another node can: " + cause;
+        String message = "Node " + self.id() + " does not lead while another node can: " + cause + ".";
         OperatorCommands next = commands.withAppointment(null)
                 .updateUnderWay(action -> action.id().equals(currentAppointment.actionId())
                         ? action.withResult(

@@ -23,6 +23,7 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.store.Loop;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.OneLine;
+import org.hatask.internal.text.Phrases;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -123,8 +124,8 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         String group = slash < 0 ? target : target.substring(0, slash);
         List<PartitionState> states = current.groups().get(group);
         if (states == null) {
-            throw new CommandRefusedException("There is no group '" + group + "'; groups: "
-                    + String.join(", ", current.groups().keySet()) + ".");
+            throw new CommandRefusedException("There is no group '" + group + "'. "
+                    + Phrases.existing("group", current.groups().keySet()));
         }
         boolean wholeGroup = kind != CommandKind.PROMOTE && kind != CommandKind.DEMOTE;
         if (slash < 0 && (wholeGroup || states.size() == 1)) {
@@ -133,10 +134,11 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         }
         String number = target.substring(slash + 1);
         if (wholeGroup || slash < 0 || !number.matches("[0-9]{1,5}") || Integer.parseInt(number) >= states.size()) {
-            throw new CommandRefusedException("Group " + group + " has " + states.size() + " partitions: "
-                    + (wholeGroup
-                            ? "this command applies to the whole group, so omit the partition number."
-                            : "name one, such as " + group + "/0."));
+            throw new CommandRefusedException(
+                    wholeGroup
+                            ? "This command applies to the whole group " + group + ", so omit the partition number."
+                            : "Group " + group + " has " + Phrases.count(states.size(), "partition", "partitions")
+                                    + ". Name a partition, such as " + group + "/0.");
         }
         return new Partition(group, Integer.parseInt(number));
     }

@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.internal.text.Phrases;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -395,9 +396,10 @@ public final class Transitions {
     /** Fails a task whose time to live has expired: PENDING or RETRY_WAIT → FAILED. Called by the {@code Housekeeper}. */
     public static TaskRecord markExpired(TaskRecord task, Instant now) {
         String last =
-                task.failure() == null ? "" : ", last error: " + task.failure().message();
-        String message = "The time to live expired before the %s attempt (%s attempts made%s)."
-                .formatted(task.attempt() == 0 ? "first" : "next", task.attempt(), last);
+                task.failure() == null ? "" : " The last error was: " + task.failure().message();
+        String message = "The time to live expired before the "
+                + (task.attempt() == 0 ? "first attempt." : "next attempt, after " + Phrases.count(task.attempt(), "attempt", "attempts") + ".")
+                + last;
         return failWithoutAttempt(task, now, new TaskFailure(TaskFailure.Kind.EXPIRED, message, null));
     }
 
