@@ -105,7 +105,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         }
         await().until(() -> n1.election().history().size() == 1);
         MasterChange first = n1.election().history().get(0);
-        assertThat(first.cause()).isEqualTo("first master");
+        assertThat(first.cause()).isEqualTo("no earlier master is known");
         assertThat(first.gap()).isNull();
     }
 
@@ -115,14 +115,14 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitHeld(n1);
         N n2 = start("n2");
         awaitCandidate(n2);
-        n1.election().resign("shutdown of n1", ElectionNode.SOON);
+        n1.election().resign("n1 began to shut down", ElectionNode.SOON);
         assertThat(n1.isMaster()).isFalse();
-        assertThat(n1.events).containsExactly("gained 1", "lost 1: shutdown of n1");
+        assertThat(n1.events).containsExactly("gained 1", "lost 1: n1 began to shut down");
         awaitHeld(n2);
         assertThat(n2.epoch()).isEqualTo(2);
         await().untilAsserted(() -> assertThat(n1.election().history())
                 .extracting(MasterChange::cause)
-                .containsExactly("first master", "hand-over by n1: shutdown of n1"));
+                .containsExactly("no earlier master is known", "n1 handed over: n1 began to shut down"));
         await().until(() -> n2.election().history().size() == 2
                 && n2.election().history().get(1).gap() != null);
         n1.election().resign("again", ElectionNode.SOON);
@@ -544,14 +544,14 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
             assertThat(action.message()).contains("n2 is master of epoch 2");
             assertThat(action.via()).isEqualTo("n3");
         });
-        assertThat(n1.events).containsExactly("gained 1", "lost 1: promotion of n2 by alice");
+        assertThat(n1.events).containsExactly("gained 1", "lost 1: alice promoted n2");
         assertThat(n2.events.get(0)).isEqualTo("gained 2");
         awaitCandidate(n1);
         await().during(Duration.ofMillis(800)).until(n2::isMaster);
         await().untilAsserted(() -> assertThat(n1.election().history())
                 .extracting(MasterChange::cause)
                 .last()
-                .isEqualTo("hand-over by n1: promotion of n2 by alice"));
+                .isEqualTo("n1 handed over: alice promoted n2"));
 
         n2.close();
 

@@ -281,7 +281,7 @@ public final class NodeLifecycle
             delayResignation(drainDeadline);
         }
         CompletableFuture<Void> groupsHandedOver = parts.groups().resign();
-        parts.election().resign("shutdown of " + node.id(), timeUntil(deadline));
+        parts.election().resign(node.id() + " began to shut down", timeUntil(deadline));
         await(groupsHandedOver, timeUntil(deadline));
         await(nodeDrain, timeUntil(deadline));
         transport.goAway();

@@ -133,7 +133,7 @@ class OperatorEndpointTest {
         await().untilAsserted(() -> {
             JsonNode changes = history(next).path("history");
             assertThat(changes.path(changes.size() - 1).path("cause").asText())
-                    .isEqualTo("hand-over by " + old + ": promotion of " + next + " by alice");
+                    .isEqualTo(old + " handed over: alice promoted " + next);
         });
     }
 
@@ -256,7 +256,7 @@ class OperatorEndpointTest {
         assertThat(json(promoted).path("message").asText()).startsWith(next + " is master of imports");
         JsonNode partition = get("n1", imports).path(0);
         assertThat(partition.path("master").asText()).isEqualTo(next);
-        assertThat(partition.path("cause").asText()).contains("promote of " + next + " by alice (near the disk)");
+        assertThat(partition.path("cause").asText()).contains("alice promoted " + next + " (near the disk)");
         assertThat(nodes.masterId()).isEqualTo(master);
 
         HttpResponse<String> stale = post(

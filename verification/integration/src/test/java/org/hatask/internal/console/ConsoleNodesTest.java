@@ -202,7 +202,7 @@ class ConsoleNodesTest extends DeskFixture {
         await().until(() -> master.get().equals(next));
         browser.awaitText("#partitions tbody tr", "accounts/7", next, "promote");
         show("nodes");
-        browser.awaitText("#groups", "hand-over by");
+        browser.awaitText("#groups", "handed over");
         picture("groups");
         assertThat(browser.evaluate("document.querySelector('#groups [data-label=Cause]').clientWidth")
                         .asInt())

@@ -48,7 +48,7 @@ class ConsoleOverviewTest extends DeskFixture {
         judgeFully("tasks");
 
         show("nodes");
-        browser.awaitText("#changes", "first master", "n1", "n2");
+        browser.awaitText("#changes", "no earlier master is known", "n1", "n2");
         judgeFully("nodes");
         // A page from an earlier test may have polled a node that has been stopped.
         assertThat(browser.errors().stream().skip(before))

@@ -99,11 +99,9 @@ final class AssignedCandidacy implements Candidacy {
             OperatorCommands.Appointment appointment, OperatorCommands commands, Node self) {
         OperatorCommands.DrainCommand drain = commands.drained().get(self.id());
         if (appointment.appoints(self)) {
-            return drain == null ? "shutdown of " + self.id() : "drain of " + self.id() + " by " + drain.by();
+            return drain == null ? self.id() + " began to shut down" : drain.by() + " drained " + self.id();
         }
-        return appointment.nodeId() == null
-                ? "demotion of " + appointment.demoted() + " by " + appointment.by()
-                : "promotion of " + appointment.nodeId() + " by " + appointment.by();
+        return appointment.describe();
     }
 
     private void appointSelf(OperatorCommands commands, Node self) {

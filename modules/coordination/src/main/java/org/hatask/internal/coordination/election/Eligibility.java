@@ -45,7 +45,7 @@ record Eligibility(EligibilityStatus status, String cause) {
         Node self = view.self();
         OperatorCommands.DrainCommand drain = view.commands().drained().get(self.id());
         if (drain != null) {
-            return new Eligibility(EligibilityStatus.BARRED, "drain of " + self.id() + " by " + drain.by());
+            return new Eligibility(EligibilityStatus.BARRED, drain.by() + " drained " + self.id());
         }
         if (self.state() == NodeState.DRAINING) {
             // If all nodes stop at once, their running tasks still need a master. This ends when the node resigns.
@@ -53,7 +53,7 @@ record Eligibility(EligibilityStatus status, String cause) {
                     && view.isJoined()
                     && !view.canAnotherNodeBecomeMaster();
             return new Eligibility(
-                    lastResort ? EligibilityStatus.ELECTABLE : EligibilityStatus.BARRED, "shutdown of " + self.id());
+                    lastResort ? EligibilityStatus.ELECTABLE : EligibilityStatus.BARRED, self.id() + " began to shut down");
         }
         if (!self.mayBecomeMaster()) {
             return new Eligibility(EligibilityStatus.BARRED, self.id() + " is " + self.state());
@@ -129,14 +129,14 @@ record Eligibility(EligibilityStatus status, String cause) {
                 .filter(node -> appointment.appoints(node) && node.mayBecomeMaster())
                 .findFirst();
         if (appointed.isPresent()) {
-            String cause = "promotion of " + appointed.get().id() + " by " + appointment.by();
+            String cause = appointment.describe();
             if (appointed.get().isSameProcessAs(self)) {
                 return new Eligibility(EligibilityStatus.APPOINTED, cause);
             }
             return new Eligibility(appointmentExpired ? EligibilityStatus.ELECTABLE : EligibilityStatus.DEFERS, cause);
         }
         return appointment.demotes(self) && anotherCanLead && !appointmentExpired
-                ? new Eligibility(EligibilityStatus.BARRED, "demotion of " + self.id() + " by " + appointment.by())
+                ? new Eligibility(EligibilityStatus.BARRED, appointment.describe())
                 : new Eligibility(EligibilityStatus.ELECTABLE, "");
     }
 }

@@ -18,6 +18,7 @@ import org.hatask.internal.coordination.store.StoreRecord;
 import org.hatask.internal.coordination.store.StoreResponse;
 import org.hatask.internal.coordination.store.StoreSession;
 import org.hatask.internal.coordination.store.StoreWrite;
+import org.hatask.internal.text.Phrases;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,7 +106,7 @@ record MasterTransactions(StorePaths paths) {
      */
     static String causeAfter(LeaseRecord last, Node self, Set<String> witnesses) {
         if (last.state() == LeaseState.RELEASED) {
-            return "hand-over by " + last.nodeId() + (last.cause() == null ? "" : ": " + last.cause());
+            return last.nodeId() + " handed over" + (last.cause() == null ? "" : ": " + last.cause());
         }
         if (last.nodeId().equals(self.id())) {
             return last.incarnation().equals(self.incarnation())
@@ -114,7 +115,7 @@ record MasterTransactions(StorePaths paths) {
         }
         return witnesses.isEmpty()
                 ? last.nodeId() + " lost its session"
-                : "the process of " + last.nodeId() + " is gone, as seen by " + String.join(" and ", witnesses);
+                : "the process of " + last.nodeId() + " is gone, as seen by " + Phrases.list(witnesses);
     }
 
     static MasterChange change(Master master, @Nullable Duration gap) {

@@ -308,7 +308,7 @@ final class MastershipAcquirer {
         String cause = formerLease
                 .map(last ->
                         MasterTransactions.causeAfter(last, self, DeadMasterRemover.witnesses(names, last.epoch())))
-                .orElse("first master");
+                .orElse("no earlier master is known");
         Instant now = store.loop().now();
         Master master = new Master(self.id(), self.incarnation(), epoch.version() + 1L, now, cause);
         List<MasterChange> olderHistory = RecordCodec.readHistory(historyRecord.value());

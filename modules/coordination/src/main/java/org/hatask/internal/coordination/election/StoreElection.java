@@ -126,7 +126,7 @@ public final class StoreElection implements MasterElection {
 
     @Override
     public void close() {
-        resign("stop of " + state.view().self().id(), RESIGN_WAIT);
+        resign(state.view().self().id() + " was stopped", RESIGN_WAIT);
         loop.executeAndWait(holder::close, CLOSE_WAIT);
     }
 }

@@ -17,6 +17,7 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.text.Phrases;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,7 +86,7 @@ final class PartitionAllocator {
         if (groups.equals(current.groups())) {
             return current;
         }
-        return causes.isEmpty() ? current.with(groups) : changed(String.join(", ", causes), at);
+        return causes.isEmpty() ? current.with(groups) : changed(Phrases.list(causes), at);
     }
 
     /**
@@ -107,8 +108,7 @@ final class PartitionAllocator {
             Leader next = successor == null && !leaves ? master : successor;
             states.set(partition.number(), moveLoad(partition.group(), state, state.withMaster(next, epoch)));
         }
-        return changed(
-                "hand-over by " + master.nodeId() + (causes.isEmpty() ? "" : ": " + String.join(", ", causes)), at);
+        return changed(master.nodeId() + " handed over" + (causes.isEmpty() ? "" : ": " + Phrases.list(causes)), at);
     }
 
     private Assignment changed(String cause, Instant at) {

@@ -3,7 +3,6 @@ package org.hatask.internal.coordination.groups;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -64,10 +63,11 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         OperatorAction action =
                 OperatorAction.received(command, groups.state.view().self().id(), loop.now());
         String group = OneLine.of(target, MAX_NAME);
-        String description = command.kind().name().toLowerCase(Locale.ROOT) + " of " + command.node() + " by "
-                + command.by() + (command.why() == null ? "" : " (" + command.why() + ")");
+        String why = command.why() == null ? "" : " (" + command.why() + ")";
+        // Only a promotion or a demotion stores its cause.
+        String cause = command.by() + (command.kind() == CommandKind.PROMOTE ? " promoted " : " demoted ") + command.node() + why;
         CompletableFuture<OperatorAction> result = new CompletableFuture<>();
-        loop.execute(() -> attempt(command, action, group, description, MAX_TRIES, result));
+        loop.execute(() -> attempt(command, action, group, cause, MAX_TRIES, result));
         return Timeouts.completeAfter(
                         result,
                         action.withProgress(
@@ -75,9 +75,12 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
                         resultWait.toNanos())
                 .thenApply(finished -> {
                     log.info(
-                            "[{}] Result of the operator command '{}' for group {}: {}, {}",
+                            "[{}] Result of the operator command {} of node {} by {}{} for group {}: {}, {}",
                             clusterName,
-                            description,
+                            command.kind(),
+                            command.node(),
+                            command.by(),
+                            why,
                             group,
                             finished.result(),
                             finished.message());
@@ -89,15 +92,15 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
             Command command,
             OperatorAction action,
             String target,
-            String description,
+            String cause,
             int tries,
             CompletableFuture<OperatorAction> result) {
         Assignment current = groups.state.view().assignment();
         try {
             Partition partition = partition(current, target, action.kind());
             Assignment next = switch (action.kind()) {
-                case PROMOTE -> promote(checkEpoch(command, current, partition), partition, action.node(), description);
-                case DEMOTE -> demote(checkEpoch(command, current, partition), partition, action.node(), description);
+                case PROMOTE -> promote(checkEpoch(command, current, partition), partition, action.node(), cause);
+                case DEMOTE -> demote(checkEpoch(command, current, partition), partition, action.node(), cause);
                 case DRAIN, RESUME -> drainOrResume(current, partition.group(), action);
                 case DISMISS ->
                     throw new CommandRefusedException("A node is dismissed for the whole cluster, so omit the group.");
@@ -106,7 +109,7 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
                 if (done) {
                     awaitResult(action, partition, result);
                 } else if (tries > 1 && !result.isDone()) {
-                    loop.schedule(RETRY_PAUSE, () -> attempt(command, action, target, description, tries - 1, result));
+                    loop.schedule(RETRY_PAUSE, () -> attempt(command, action, target, cause, tries - 1, result));
                 } else {
                     result.complete(action.withResult(
                             CommandResult.FAILED,
@@ -154,8 +157,8 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         return current;
     }
 
-    private Assignment promote(Assignment current, Partition partition, String node, String description) {
-        Assignment next = groups.assignments.allocator(current).move(partition, node, description);
+    private Assignment promote(Assignment current, Partition partition, String node, String cause) {
+        Assignment next = groups.assignments.allocator(current).move(partition, node, cause);
         if (next == null) {
             throw new CommandRefusedException("Node " + node + " cannot be master of " + partition + ": "
                     + obstacle(current, partition.group(), node));
@@ -198,13 +201,13 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         return "a @MasterOnly bean of the group fails or is missing on that node. Check /actuator/ha/components.";
     }
 
-    private Assignment demote(Assignment current, Partition partition, String node, String description) {
+    private Assignment demote(Assignment current, Partition partition, String node, String cause) {
         Assignment.Leader master = current.state(partition).master();
         if (master == null || !master.nodeId().equals(node)) {
             throw new CommandRefusedException("Node " + node + " is not master of " + partition + "; "
                     + (master == null ? "there is no master." : "the master is " + master.nodeId() + "."));
         }
-        Assignment next = groups.assignments.allocator(current).move(partition, null, description);
+        Assignment next = groups.assignments.allocator(current).move(partition, null, cause);
         if (next == null) {
             throw new CommandRefusedException("No other node could be master of " + partition
                     + ". Start or resume one first, with all labels that the group requires.");

@@ -63,7 +63,7 @@ class EligibilityTest {
         assertThat(status(pure, List.of(N1, pure), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.BARRED);
         Node stopping = node("n1", NodeState.DRAINING, true);
         assertThat(eligibility(stopping, List.of(stopping, N2), OperatorCommands.NONE, false))
-                .isEqualTo(new Eligibility(EligibilityStatus.BARRED, "shutdown of n1"));
+                .isEqualTo(new Eligibility(EligibilityStatus.BARRED, "n1 began to shut down"));
     }
 
     @Test
@@ -88,7 +88,7 @@ class EligibilityTest {
     @Test
     void otherNodesDeferToAPromotedProcessUntilItStops() {
         assertThat(eligibility(N1, List.of(N1, N2), promoted(N2), false))
-                .isEqualTo(new Eligibility(EligibilityStatus.DEFERS, "promotion of n2 by alice"));
+                .isEqualTo(new Eligibility(EligibilityStatus.DEFERS, "alice promoted n2"));
         assertThat(status(N2, List.of(N1, N2), promoted(N2))).isEqualTo(EligibilityStatus.APPOINTED);
         assertThat(status(N1, List.of(N1), promoted(N2))).isEqualTo(EligibilityStatus.ELECTABLE);
         Node restarted =
@@ -166,7 +166,7 @@ class EligibilityTest {
         OperatorCommands commands = promoted(N1).withDrained("n1", drain);
 
         assertThat(eligibility(N1, List.of(N1, N2), commands, false))
-                .isEqualTo(new Eligibility(EligibilityStatus.BARRED, "drain of n1 by bob"));
+                .isEqualTo(new Eligibility(EligibilityStatus.BARRED, "bob drained n1"));
         assertThat(commands.drained()).isEqualTo(Map.of("n1", drain));
     }
 }

@@ -149,7 +149,11 @@ class AssignedElectionTest {
                 .extracting(MasterChange::cause)
                 .last()
                 .asString()
-                .contains("hand-over by n2"));
+                .contains("n2 handed over"));
+        assertThat(n1.state.view().commands().appointment()).satisfies(restored -> {
+            assertThat(restored.operator()).isNull();
+            assertThat(restored.describe()).isEqualTo("n1 was appointed automatically");
+        });
     }
 
     @Test

@@ -104,7 +104,7 @@ class GroupMastersTest {
         scenario.until(() -> wanted.heldEpoch(IMPORTS) != 0);
         Assignment assignment = wanted.state.view().assignment();
         assertThat(assignment.changes().get(wanted.heldEpoch(IMPORTS)).cause())
-                .isEqualTo("hand-over by " + before.node.id() + ": promote of " + wanted.node.id() + " by simulation");
+                .isEqualTo(before.node.id() + " handed over: simulation promoted " + wanted.node.id());
         scenario.pass(SESSION.multipliedBy(5));
         assertThat(masterOf(IMPORTS)).isSameAs(wanted);
     }
