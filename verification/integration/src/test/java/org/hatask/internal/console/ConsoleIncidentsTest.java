@@ -206,7 +206,7 @@ class ConsoleIncidentsTest extends ConsoleFixture {
             browser.click("#confirm-yes");
             browser.awaitText("#notice", unfit);
             show("overview");
-            browser.awaitText("#events", "refused, Node n3 cannot be master of imports", unfit);
+            browser.awaitText("#events", "refused. Node n3 cannot be master of imports", unfit);
 
             proxy.cutAndBlock();
             awaitConcern("n1 left the cluster unexpectedly");

@@ -74,7 +74,7 @@ class ConsoleNodesTest extends DeskFixture {
         browser.awaitTrue("document.getElementById('concerns').hidden");
         assertThat(isDrained(worker)).isFalse();
         show("overview");
-        browser.awaitText("#events", "anonymous requested drain of " + worker + " (new fans): done");
+        browser.awaitText("#events", "asked to drain node " + worker + " (new fans). The command was carried out.");
     }
 
     @Test
@@ -129,7 +129,7 @@ class ConsoleNodesTest extends DeskFixture {
 
             browser.awaitText("#notice", worker + " does not respond");
             show("overview");
-            browser.awaitText("#events", "promote of " + worker + ": refused");
+            browser.awaitText("#events", "promote node " + worker + ". The command was refused.");
             assertThat(nodes.masterId()).isEqualTo(master);
         } finally {
             transport.setStatisticsSupplier(nodes.bean(worker, HaReporter.class)::statistics);

@@ -335,7 +335,7 @@ class ConsoleTaskListTest extends ConsoleFixture {
             browser.awaitText("#durable", "snoozed until", "the bank is closed");
             awaitLevel("OK");
             show("overview");
-            browser.awaitText("#events", "requested change of limits concurrency=5", "(month end): done");
+            browser.awaitText("#events", "to a concurrency of 5 (month end). The command was carried out.");
         } finally {
             nodes.stop("limited");
         }

@@ -2,6 +2,7 @@
 // On WebFlux, responses omit the fields that are null. So compare a field with == null, which also matches a missing one.
 
 import { $, show } from './console.dom.js';
+import { hiddenEventText } from './console.events.js';
 import { query } from './console.route.js';
 
 const REPORT_TIMEOUT = 3000;
@@ -46,7 +47,7 @@ export async function readReport() {
   return report;
 }
 
-/** Says what this user lacks. Without details, the name of a concern or an event replaces its text. */
+/** Says what this user lacks. Without details, the name of a concern or the kind of an event replaces its text. */
 function followAccess({ detailsHidden, commandsRefused, status, events }) {
   commands = hasCommands && !commandsRefused;
   commandsColumn = commands && 'Commands';
@@ -60,7 +61,7 @@ function followAccess({ detailsHidden, commandsRefused, status, events }) {
       concern.remedy = null;
     });
     events.forEach(event => {
-      event.text = event.kind.toLowerCase().replaceAll('_', ' ');
+      event.text = hiddenEventText(event.kind);
     });
   }
 }

@@ -3,6 +3,7 @@
 import { charts, loadActivity } from './console.activity.js';
 import { read } from './console.actuator.js';
 import { h } from './console.dom.js';
+import { commandText } from './console.events.js';
 import { lossesNote, membersInBrief } from './console.nodes.js';
 import {
   cell,
@@ -171,18 +172,6 @@ function comparedToUsual(elapsed, usual) {
         : `${times < 10 ? times.toFixed(1) : number(Math.round(times))} × the usual ${duration(usual)}`,
     ),
   ];
-}
-
-function commandText({ by, kind, node, section: area, parameters = {}, why, result, count, message }) {
-  const filter = Object.entries(parameters)
-    .filter(([name]) => !['asOf', 'after'].includes(name))
-    .map(entry => entry.join('='));
-  const subject = node ?? [area === 'durable' ? 'tasks' : area, ...filter].join(' ');
-  return (
-    `${by} requested ${kind.toLowerCase()} of ${subject}${why ? ` (${why})` : ''}: ${result.toLowerCase().replace('_', ' ')}` +
-    (typeof count === 'number' ? `, ${number(count)} changed` : '') +
-    (message && (result === 'REFUSED' || result === 'FAILED') ? `, ${message}` : '')
-  );
 }
 
 function events(report, now) {
