@@ -214,7 +214,7 @@ class StandstillTest {
         }
 
         awaitStatusOfBothNodes(status -> {
-            assertConcern(status, "Task jobs.mail stands still; due and waiting: 10", "Claims fail");
+            assertConcern(status, "Task jobs.mail stands still, although 10 tasks of this name are due", "Claims fail");
             assertConcern(status, "Schedule jobs.poll misses its times, because nothing starts its run");
             assertConcern(status, "desk.settle has not returned for more than 30s");
             assertThat(status.level()).isEqualTo(StatusLevel.OUTAGE);

@@ -95,7 +95,7 @@ class ConsoleTasksInClusterTest extends DeskFixture {
         manager.commands().pause("desk.confirm"); // Pause again, so that the status counts the waiting task.
         open("n1");
         awaitLevel("DEGRADED");
-        awaitConcern("Durable tasks desk.confirm are paused; waiting: 1");
+        awaitConcern("Durable tasks desk.confirm are paused, and 1 is waiting");
         browser.click("#concerns a");
         browser.awaitText("#tools", "PAUSED");
         judge("paused");

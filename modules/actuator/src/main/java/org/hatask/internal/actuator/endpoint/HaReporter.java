@@ -333,7 +333,7 @@ public final class HaReporter {
         return appointment == null
                 ? null
                 : new HaReport.AppointmentInfo(
-                        appointment.nodeId(), appointment.demoted(), appointment.at(), appointment.by());
+                        appointment.nodeId(), appointment.demoted(), appointment.at(), appointment.operator());
     }
 
     /** Returns the partitions of a group, or null if the group does not exist. */

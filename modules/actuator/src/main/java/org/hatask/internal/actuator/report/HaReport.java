@@ -218,10 +218,10 @@ public record HaReport(
      * @param node the appointed node; null after a demotion without an appointment
      * @param demoted the id of the node that must not be master while another node can be, or null
      * @param since the time of the command
-     * @param by the operator's name
+     * @param by the operator's name; null if the first node has appointed itself, or if a failed promotion was reverted
      */
     public record AppointmentInfo(
-            @Nullable String node, @Nullable String demoted, Instant since, String by) {}
+            @Nullable String node, @Nullable String demoted, Instant since, @Nullable String by) {}
 
     /**
      * The node that created the report.

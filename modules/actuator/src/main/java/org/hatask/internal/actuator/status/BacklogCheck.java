@@ -19,6 +19,7 @@ import org.hatask.internal.durable.watch.StalledSchedule;
 import org.hatask.internal.durable.watch.Standstill;
 import org.hatask.internal.durable.watch.UnreadableWork;
 import org.hatask.internal.durable.worker.StoreFailure;
+import org.hatask.internal.text.Phrases;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the stored work that waits, or runs for too long. */
@@ -62,7 +63,8 @@ final class BacklogCheck implements Check {
                 case OVERDUE_SLOTS -> ". Attempts that have timed out still hold its slots";
                 case UNKNOWN -> "";
             };
-            String text = "Task " + first.task() + " stands still; due and waiting: " + TaskCounts.format(tasks.count())
+            String text = "Task " + first.task() + " stands still, although " + TaskCounts.format(tasks.count())
+                    + (tasks.count() == 1 ? " task of this name is due" : " tasks of this name are due")
                     + claimError + cause
                     + (error == null ? "" : ". The last error of the first task is: " + quote(error));
             String remedy = switch (tasks.cause()) {
@@ -145,7 +147,8 @@ final class BacklogCheck implements Check {
                             + " writes in a read-only transaction"));
         }
         durable.paused().forEach((task, waiting) -> {
-            String text = "Durable tasks " + task + " are paused; waiting: " + TaskCounts.format(waiting);
+            String text = "Durable tasks " + task + " are paused, and " + TaskCounts.format(waiting)
+                    + (waiting == 1 ? " is waiting" : " are waiting");
             found.add(warning(Runbook.DURABLE_TASKS_PAUSED, text, "Resume them").about(Subject.ofTask(task, null)));
         });
         for (var run : durable.longRuns()) {
@@ -161,7 +164,7 @@ final class BacklogCheck implements Check {
                     .about(Subject.ofTask(run.task(), run.id())));
         }
         for (var tasks : durable.unrunnable()) {
-            String text = TaskCounts.format(tasks.waiting()) + " durable tasks " + tasks.task()
+            String text = TaskCounts.format(tasks.waiting()) + (tasks.waiting() == 1 ? " durable task " : " durable tasks ") + tasks.task()
                     + " cannot be executed: " + tasks.why();
             found.add(warning(Runbook.DURABLE_TASKS_WITHOUT_NODE, text, tasks.remedy())
                     .about(Subject.ofTask(tasks.task(), null)));
@@ -169,14 +172,17 @@ final class BacklogCheck implements Check {
         if (durable.quarantined() > 0) {
             found.add(warning(
                     Runbook.ROWS_QUARANTINED,
-                    "Corrupt rows of tasks or schedules are quarantined: " + TaskCounts.format(durable.quarantined()),
+                    TaskCounts.format(durable.quarantined())
+                            + (durable.quarantined() == 1
+                                    ? " corrupt row of a task or schedule is quarantined"
+                                    : " corrupt rows of tasks or schedules are quarantined"),
                     "Repair or delete the rows, as the log describes"));
         }
         if (durable.withoutEncryptionKey() > 0) {
             found.add(warning(
                     Runbook.DURABLE_TASKS_WITHOUT_KEY,
-                    "At least " + durable.withoutEncryptionKey()
-                            + " durable tasks are not encrypted with a key of this node",
+                    "At least " + Phrases.count(durable.withoutEncryptionKey(), "durable task is", "durable tasks are")
+                            + " not encrypted with a key of this node",
                     "Add their key to ha.security.accepted-keys, or set ha.task-store.accept-unencrypted=true if your"
                             + " application stored them unencrypted"));
         }

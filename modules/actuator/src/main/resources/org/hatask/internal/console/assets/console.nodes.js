@@ -417,7 +417,7 @@ function appointment(appointed, now) {
   const text = appointed?.node
     ? `${appointed.node} was appointed`
     : appointed?.demoted && `${appointed.demoted} was demoted`;
-  return text ? ` ${text} by ${appointed.by} at ${moment(appointed.since, now)}.` : '';
+  return text ? ` ${text} ${appointed.by ? `by ${appointed.by}` : 'automatically'} at ${moment(appointed.since, now)}.` : '';
 }
 
 function changes(terms, now) {

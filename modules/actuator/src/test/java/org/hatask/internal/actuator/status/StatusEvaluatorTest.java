@@ -611,7 +611,7 @@ class StatusEvaluatorTest {
         assertThat(status.summary()).isEqualTo("Some work waits or fails, other tasks can run");
         assertThat(texts(status, Severity.WARNING))
                 .containsExactly(
-                        "Durable tasks desk.confirm are paused; waiting: 300",
+                        "Durable tasks desk.confirm are paused, and 300 are waiting",
                         "2 durable tasks desk.old cannot be executed: no node has a task of this name");
         assertThat(status.concerns())
                 .allSatisfy(concern -> assertThat(concern.remedy()).isNotBlank());
