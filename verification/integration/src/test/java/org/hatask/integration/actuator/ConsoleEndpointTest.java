@@ -190,10 +190,10 @@ class ConsoleEndpointTest {
         assertThat(endpoint.send("/durable", retry, 200).get("changed").asInt()).isZero();
 
         assertThat(endpoint.post("/durable", "{'action': 'dismiss', 'key': 'acme'}", 200))
-                .isEqualTo("Dismissed: 2.");
+                .isEqualTo("2 tasks were dismissed.");
         assertThat(ids("task=ship&unresolved=true")).containsExactlyInAnyOrder(second, late);
         assertThat(endpoint.post("/durable", "{'action': 'retry', 'key': 'acme'}", 200))
-                .isEqualTo("Queued for retry: 0.");
+                .isEqualTo("0 tasks were queued for retry.");
         assertThat(endpoint.get("/matches?action=retry&key=acme&unresolved=false")
                         .get("count")
                         .asInt())
@@ -276,7 +276,7 @@ class ConsoleEndpointTest {
         assertThat(endpoint.get("/durable").at("/byTask/yearly/SUCCEEDED").asInt())
                 .isEqualTo(21);
         assertThat(endpoint.post("/schedules", "{'action': 'dismiss', 'task': 'yearly'}", 200))
-                .isEqualTo("Dismissed: 1.");
+                .isEqualTo("1 failure was dismissed.");
         assertThat(endpoint.get("/schedules/yearly").get("schedule").hasNonNull("failedAt"))
                 .isFalse();
 
@@ -317,7 +317,7 @@ class ConsoleEndpointTest {
                                 .containsExactly("a&b/19999"));
         await().atMost(LONG)
                 .until(() -> endpoint.post("/schedules", "{'action': 'dismiss', 'task': 'remind'}", 200)
-                        .equals("Dismissed: 1."));
+                        .equals("1 failure was dismissed."));
         assertThat(endpoint.get("/schedules?state=failed").get("schedules")).isEmpty();
     }
 

@@ -214,7 +214,7 @@ class LimitsEndpointTest {
         assertThat(endpoint.post("/durable", "{'action': 'dismiss', 'id': '" + failed + "'}", 409))
                 .contains("halts its ordered key");
         assertThat(endpoint.post("/durable", "{'action': 'dismiss', 'task': 'desk.apply'}", 200))
-                .contains("Dismissed: 0", "retry or cancel");
+                .contains("0 tasks were dismissed", "retry or cancel");
         assertThat(state(next)).isEqualTo(TaskState.PENDING);
 
         BROKEN_EVENTS.clear();

@@ -61,7 +61,7 @@ class ConsoleBulkCommandsTest extends ConsoleFixture {
 
             browser.click("#confirm-yes");
 
-            browser.awaitText("#notice", "2,100 changed.");
+            browser.awaitText("#notice", "2,100 were changed.");
             assertThat(browser.evaluate("steps.some(part => part > 0 && part < 1)")
                             .asBoolean())
                     .isTrue();
@@ -128,7 +128,7 @@ class ConsoleBulkCommandsTest extends ConsoleFixture {
         browser.click(button(verb + " all matching tasks"));
         browser.awaitText("#confirm-title", verb + " " + count + " tasks?");
         browser.click("#confirm-yes");
-        browser.awaitText("#notice", count + " changed.");
+        browser.awaitText("#notice", count + " were changed.");
     }
 
     @Test
@@ -155,7 +155,7 @@ class ConsoleBulkCommandsTest extends ConsoleFixture {
             browser.click(button("Run all retries"));
             browser.awaitText("#confirm-title", "Run 2 tasks?");
             browser.click("#confirm-yes");
-            browser.awaitText("#notice", "2 changed.");
+            browser.awaitText("#notice", "2 were changed.");
             await().until(() -> count(durable, TaskState.FAILED) == 3);
 
             nodes.bean("shop", TaskManager.class).commands().pause("mail.send");
@@ -166,7 +166,7 @@ class ConsoleBulkCommandsTest extends ConsoleFixture {
             browser.click(button("Run all delayed"));
             browser.awaitText("#confirm-title", "Run 2,100 tasks?");
             browser.click("#confirm-yes");
-            browser.awaitText("#notice", "2,100 changed.");
+            browser.awaitText("#notice", "2,100 were changed.");
             browser.awaitTrue("!document.querySelector('#durable tbody [data-action=run]')");
         } finally {
             nodes.stop("shop");
@@ -191,7 +191,7 @@ class ConsoleBulkCommandsTest extends ConsoleFixture {
 
             browser.click("#confirm-yes");
 
-            browser.awaitText("#notice", "changed, and then stopped.");
+            browser.awaitText("#notice", "changed. Then you stopped the command.");
             assertThat(count(durable, TaskState.PENDING)).isBetween(100, 1000);
         } finally {
             nodes.stop("shop");

@@ -53,7 +53,7 @@ class ConsoleSearchTest extends ConsoleFixture {
             picture("retry-all");
             browser.click("#confirm-yes");
 
-            browser.awaitText("#notice", "8 changed.");
+            browser.awaitText("#notice", "8 were changed.");
             await().until(() -> count(durable, TaskState.SUCCEEDED) == 37);
             assertThat(durable.list("mail.send", Set.of(TaskState.FAILED), 10))
                     .hasSize(4)

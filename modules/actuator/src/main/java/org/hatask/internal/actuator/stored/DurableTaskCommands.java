@@ -22,6 +22,7 @@ import org.hatask.internal.durable.admin.RequestQueue;
 import org.hatask.internal.durable.admin.TaskFilter;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.text.Phrases;
 import org.jspecify.annotations.Nullable;
 
 /** Executes the operator commands in the section {@code durable} of {@code HaEndpoint}. Thread-safe. */
@@ -112,18 +113,18 @@ public final class DurableTaskCommands {
                         .anyMatch(
                                 halted -> filter.task() == null || halted.task().equals(filter.task()));
         String done = switch (action) {
-            case RUN -> "Due now: ";
-            case CANCEL -> "Cancelled or asked to stop: ";
-            case RETRY -> "Queued for retry: ";
-            case DISMISS -> "Dismissed: ";
-            case DELETE -> "Deleted: ";
+            case RUN -> " made due now.";
+            case CANCEL -> " cancelled or asked to stop.";
+            case RETRY -> " queued for retry.";
+            case DISMISS -> " dismissed.";
+            case DELETE -> " deleted.";
         };
         String leftOut = action == BulkChange.Action.DELETE
-                ? " Left out because they are unfinished, belong to a batch, halt a key or have changed: "
-                : " Left out because of concurrent changes: ";
-        String message = done + result.changed() + "."
+                ? " left out. A task stays if it is unfinished, belongs to a batch, halts a key or has changed."
+                : " left out because of concurrent changes.";
+        String message = Phrases.count(result.changed(), "task was", "tasks were") + done
                 + (leavesHaltedKeys ? " Failures that halt an ordered key stay: retry or cancel these tasks." : "")
-                + (result.conflicts() == 0 ? "" : leftOut + result.conflicts() + ".")
+                + (result.conflicts() == 0 ? "" : " " + Phrases.count(result.conflicts(), "task was", "tasks were") + leftOut)
                 + (result.next() == null
                         ? ""
                         : " More tasks may match: repeat the command with 'asOf', and with 'next' as 'after'.");
@@ -226,10 +227,10 @@ public final class DurableTaskCommands {
         } else {
             throw new RequestException(
                     404,
-                    "No node has a task '" + task + "', and no task of this name is waiting. Durable tasks are "
-                            + String.join(", ", reads.names()) + ".");
+                    "No node has a task '" + task + "', and no task of this name is waiting. "
+                            + Phrases.existing("durable task", reads.names()));
         }
         Set<String> paused = reads.paused();
-        return new Message(paused.isEmpty() ? "No task name is paused now." : "Paused now: " + paused + ".");
+        return new Message(paused.isEmpty() ? "No task name is paused now." : "The tasks named " + Phrases.list(paused) + " are paused now.");
     }
 }

@@ -18,6 +18,7 @@ import org.hatask.internal.definition.Rates;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.text.Phrases;
 import org.jspecify.annotations.Nullable;
 
 /** Implements the section {@code limits} of {@code HaEndpoint}. Thread-safe. */
@@ -115,6 +116,6 @@ public final class LimitOperations {
     private RequestException unknownLimit(String name) {
         return new RequestException(
                 404,
-                "No running node declares a limit '" + sanitize(name) + "'. The limits are " + declaredNames() + ".");
+                "No running node declares a limit '" + sanitize(name) + "'. " + Phrases.existing("limit", declaredNames()));
     }
 }

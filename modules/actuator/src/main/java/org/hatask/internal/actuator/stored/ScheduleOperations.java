@@ -33,6 +33,7 @@ import org.hatask.internal.durable.schedule.MissedTimes;
 import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.ScheduleQuery;
 import org.hatask.internal.durable.schedule.Schedules;
+import org.hatask.internal.text.Phrases;
 import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
@@ -206,7 +207,7 @@ public record ScheduleOperations(TaskManager manager) {
         // task store.
         if (verb.equals("dismiss") && id.isEmpty() && manager.isRunning()) {
             int dismissed = manager.commands().dismissSchedules(task);
-            return new DurableTaskCommands.ChunkResponse("Dismissed: " + dismissed + ".", dismissed, 0, null, null);
+            return new DurableTaskCommands.ChunkResponse(Phrases.count(dismissed, "failure was", "failures were") + " dismissed.", dismissed, 0, null, null);
         }
         requireRunning(manager);
         Schedules schedules = manager.schedules();
@@ -264,12 +265,14 @@ public record ScheduleOperations(TaskManager manager) {
     }
 
     private static Timing timing(@Nullable String cron, @Nullable String zone) {
+        if (cron == null || cron.isBlank()) {
+            throw invalid("'cron' is missing. Give an expression such as 0 30 2 * * *.");
+        }
         try {
-            String expression = String.valueOf(cron);
-            if (new CronTimes(expression, null).next(ZonedDateTime.now(ZoneOffset.UTC)) == null) {
+            if (new CronTimes(cron, null).next(ZonedDateTime.now(ZoneOffset.UTC)) == null) {
                 throw invalid("'cron' matches no date. To stop the schedule, pause it.");
             }
-            return new TimingValue(expression, zone == null ? null : ZoneId.of(zone), null, null);
+            return new TimingValue(cron, zone == null ? null : ZoneId.of(zone), null, null);
         } catch (IllegalArgumentException | DateTimeException e) {
             throw invalid(
                     "'cron' must be an expression such as 0 30 2 * * *, and 'zone' a time zone such as Europe/Berlin: "

@@ -113,7 +113,8 @@ async function changeAll(verb, effect, detail, request) {
   let leftOut = 0;
   let after;
   const status = () =>
-    `${verb} ${subject}: ${number(changed)} changed${leftOut > 0 ? `, ${number(leftOut)} left out` : ''}`;
+    `${verb} ${subject}: ${plural(changed, 'was', 'were')} changed` +
+    (leftOut > 0 ? `, and ${plural(leftOut, 'was', 'were')} left out` : '');
   do {
     notify('', `${status()} …`, changed / count);
     const chunk = await send('/durable', { ...request, asOf, after, atMost: String(count - changed), why: answer.why });
@@ -125,7 +126,7 @@ async function changeAll(verb, effect, detail, request) {
     after = chunk.next;
   } while (after && !bulk.stopped);
   return after
-    ? ['', `${status()}, and then stopped.`]
+    ? ['', `${status()}. Then you stopped the command.`]
     : ['done', `${status()}.${changed + leftOut < count ? ' The other tasks have changed in the meantime.' : ''}`];
 }
 

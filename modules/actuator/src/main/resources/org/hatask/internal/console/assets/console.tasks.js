@@ -240,7 +240,7 @@ function storeNote(durable) {
       some => `${counted([some.waiting], durable.countCap)} × ${some.task} cannot be executed: ${some.why}`,
     ),
     durable.unreadable > 0 && `${plural(durable.unreadable, 'record', 'records')} could not be read`,
-    durable.superseded > 0 && `${plural(durable.superseded, 'result', 'results')} came too late and were dropped`,
+    durable.superseded > 0 && `${plural(durable.superseded, 'late result was', 'late results were')} dropped`,
   ]
     .filter(Boolean)
     .join(' · ');
