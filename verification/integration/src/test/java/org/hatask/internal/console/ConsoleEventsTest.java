@@ -111,6 +111,7 @@ class ConsoleEventsTest extends ConsoleFixture {
         kind: 'RETRY', section: 'durable', parameters: {task: 'mail', state: 'FAILED,PARKED', key: 'k'}, count: 2000, result: 'UNDER_WAY' | ann asked to retry tasks with the name mail, the state FAILED or PARKED and the key "k". The command has changed 2,000 tasks so far.
         kind: 'CHANGE', section: 'schedules', parameters: {task: 'mail', id: '8', cron: '@daily', zone: 'UTC'}, count: 1 | ann asked to change schedule "8" of mail to "@daily" in the time zone UTC. The command was carried out.
         kind: 'DISMISS', section: 'schedules', parameters: {task: 'mail'}, count: 0 | ann asked to dismiss the failures of all schedules of mail. The command changed nothing.
+        kind: 'RESUME', section: 'schedules', parameters: {task: 'mail', skipMissed: 'true'}, count: 1 | ann asked to resume the schedule of mail and to skip its missed times. The command was carried out.
         kind: 'RETRY', section: 'batches', parameters: {id: 'b1'}, count: 1 | ann asked to retry the failed tasks of batch b1. The command was carried out.
         kind: 'CHANGE', section: 'limits', parameters: {name: 'erp', concurrency: '5', rate: '9/1m'} | ann asked to change limit erp to a concurrency of 5 and a rate of 9/1m. The command was carried out.
         kind: 'PURGE', section: 'constructor' | ann sent the command "purge" to the section "constructor". The command was carried out.

@@ -17,9 +17,10 @@ const HIDDEN_EVENTS = {
   STATE: 'changed its state',
   MASTER: 'was seen as master',
   NO_MASTER: 'stopped being master',
-  HEALTH: 'became unreachable, or reachable again',
+  HEALTH: 'had a change of its health',
   ROUTING: 'began or ceased to be avoided',
   TASK_MOVED: 'left a durable task unfinished',
+  TASK_INTERRUPTED: 'interrupted a running task',
 };
 
 /** Returns what follows the id of the node, for a user without details. */
@@ -71,13 +72,14 @@ function selection({ task, state, key, error, unresolved }) {
   return conditions ? `tasks with ${conditions}` : 'tasks';
 }
 
-function forSchedule(verb, { task, id, cron, zone, scheduledTime }) {
+function forSchedule(verb, { task, id, cron, zone, scheduledTime, skipMissed }) {
   const schedule = task ? `${id ? `schedule "${id}"` : 'the schedule'} of ${task}` : 'a schedule';
   const special = {
     run: `run ${schedule} ${scheduledTime ? `for the time ${scheduledTime}` : 'now'}`,
     cancel: `cancel the current run of ${schedule}`,
     dismiss: `dismiss the failures of ${task && !id ? `all schedules of ${task}` : schedule}`,
     change: `change ${schedule}${cron ? ` to "${cron}"` : ''}${zone ? ` in the time zone ${zone}` : ''}`,
+    resume: `resume ${schedule}${skipMissed === 'true' ? ' and to skip its missed times' : ''}`,
     restore: `restore the declared timing of ${schedule}`,
   };
   return special[verb] ?? `${verb} ${schedule}`;
