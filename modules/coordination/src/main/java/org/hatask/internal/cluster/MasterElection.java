@@ -27,7 +27,7 @@ public interface MasterElection extends AutoCloseable {
      * Hands the mastership over if this node is master, and leaves the election permanently. Blocks until another node can be elected. The
      * running MASTER tasks finish first; see {@link MastershipListener#onHandOver}.
      *
-     * @param cause the text for the history, such as {@code shutdown of n1}
+     * @param cause the text for the history, such as {@code n1 began to shut down}
      * @param atMost the longest time to block; the hand-over continues after that time
      */
     void resign(String cause, Duration atMost);
