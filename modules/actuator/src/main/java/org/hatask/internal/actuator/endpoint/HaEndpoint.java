@@ -154,7 +154,7 @@ public class HaEndpoint {
             case "schedules" -> schedules.list(task, state, search, after, limit);
             case "batches" -> batches.overview(state, children, after, limit);
             case "limits" -> limits.overview();
-            case "groups" -> key == null ? reportSection("groups") : Map.of("partitions", partitionsOf(key));
+            case "groups" -> key == null || !cluster.view().isJoined() ? reportSection("groups") : Map.of("partitions", partitionsOf(key));
             default -> reportSection(path[0]);
         });
     }

@@ -241,7 +241,7 @@ public record ScheduleOperations(TaskManager manager) {
                 .orElse("");
         return pausedOrResumed(
                 "resume",
-                skipsMissed ? schedules.resumeWithoutMissedTimes(task, id) : schedules.pause(task, id, false),
+                skipsMissed ? orConflict(() -> schedules.resumeWithoutMissedTimes(task, id)) : schedules.pause(task, id, false),
                 missed);
     }
 

@@ -184,7 +184,7 @@ function durations(schedule, now) {
 }
 
 /** Renders the recent runs, the newest first. A run has a link until its task is deleted. */
-function runs({ schedule, recentTasks }, now) {
+function runs({ schedule, recentTasks = {} }, now) {
   const rows = runsOf(schedule, now).map((run, i) => {
     const task = recentTasks[i];
     const time = moment(run.scheduledTime, now);

@@ -76,7 +76,7 @@ public record MissedTimes(List<Instant> first, int count, boolean hasMore, int r
                 return null;
             }
         }
-        return left.next().isAfter(now) || (run == null && schedule.run() != null) ? null : left;
+        return left.next().isAfter(now) || (run == null && schedule.hasRun(Schedule.RunKind.PLANNED)) ? null : left;
     }
 
     private static boolean isPlannedAndStarted(Schedule schedule, TaskRecord run) {
@@ -88,7 +88,7 @@ public record MissedTimes(List<Instant> first, int count, boolean hasMore, int r
         Instant startable =
                 StoredTimes.later(schedule.timetable().next(), schedule.history().busyUntil());
         return run == null
-                ? schedule.isLate(now, startable, now)
+                ? schedule.run() == null && schedule.isLate(now, startable, now)
                 : schedule.isForNextTime(run) && run.attempt() == 0 && schedule.isLate(run.submittedAt(), startable, now);
     }
 }

@@ -281,7 +281,11 @@ public record Schedule(
 
     /** Returns whether another run or a removal would have resolved the failure of this run by now. */
     boolean supersedes(String failedRunId) {
-        return !keepsFailures() && (isDeletable() || runIds().noneMatch(failedRunId::equals));
+        // A put after a removal keeps the id of the failed run, but counts anew.
+        boolean wasRemoved = isDeletable()
+                || (failedRunId.equals(history.failedRunId())
+                        && history.totals().failed() == 0);
+        return !keepsFailures() && (wasRemoved || runIds().noneMatch(failedRunId::equals));
     }
 
     /** Returns the failed run for the latest time, unless the success of the task resolves that failure. */

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -354,21 +355,31 @@ public final class Schedules {
                 .map(this::afterChange);
     }
 
-    /** Resumes a schedule, and drops the times that have passed. Drops nothing unless the schedule or its task name is paused. */
+    /**
+     * Resumes a schedule, and drops the times that have passed. Drops nothing unless the schedule or its task name is paused.
+     *
+     * @throws IllegalStateException if it is not known whether the run for the first of these times has started
+     */
     public Optional<HaSchedule> resumeWithoutMissedTimes(String task, String id) {
         Instant now = tasks.now();
         boolean isNamePaused = tasks.paused().contains(task);
         Map<String, TaskRecord> runs =
                 scheduler.findRuns(findSettled(task, id).stream().toList());
-        return change(task, id, schedule -> {
-                    TaskRecord run = schedule.run() == null
-                            ? null
-                            : runs.get(schedule.run().id());
-                    Schedule skipped =
-                            schedule.paused() || isNamePaused ? MissedTimes.skip(schedule, run, now) : schedule;
-                    return new Change(skipped.edit(draft -> draft.paused = false));
-                })
-                .map(this::afterChange);
+        Function<Schedule, Optional<TaskRecord>> runOf =
+                row -> Optional.ofNullable(row.run()).map(run -> runs.get(run.id()));
+        Predicate<Schedule> isPaused = row -> row.paused() || isNamePaused;
+        Predicate<Schedule> hasUnknownRun = isPaused.and(
+                row -> row.hasRun(Schedule.RunKind.PLANNED) && runOf.apply(row).isEmpty());
+        Optional<Change> change = change(task, id, row -> {
+            Schedule skipped =
+                    isPaused.test(row) ? MissedTimes.skip(row, runOf.apply(row).orElse(null), now) : row;
+            return new Change(hasUnknownRun.test(row) ? row : skipped.edit(draft -> draft.paused = false));
+        });
+        if (change.map(Change::schedule).filter(hasUnknownRun).isPresent()) {
+            throw new IllegalStateException(
+                    "Nothing was changed, because the current run has just been stored or cannot be read. Try again.");
+        }
+        return change.map(this::afterChange);
     }
 
     /** Changes an active schedule, also one that only the transaction of the caller can read. */

@@ -570,6 +570,8 @@ class SchedulesTest {
 
         node.remove(task, "ann");
         assertThat(node.superseded(store.summaries(ids))).hasSize(byRemoval);
+        put(node, definition, "ann", Timing.cron("0 0 2 * * *", ZoneOffset.UTC), "[]");
+        assertThat(node.superseded(store.summaries(ids))).hasSize(byRemoval);
     }
 
     @Test
