@@ -64,10 +64,19 @@ public record ErrorReport(
                         task -> ErrorGroup.of(Objects.requireNonNull(task.failure())),
                         LinkedHashMap::new,
                         Collectors.toList()));
+        List<Map.Entry<ErrorGroup, List<TaskRecord>>> largestFirst = tasksByGroup.entrySet().stream()
+                .sorted(Comparator.comparingInt(group -> -group.getValue().size()))
+                .toList();
+        // One list for all groups, because describing tasks reads the store.
+        List<TaskRecord> latest = largestFirst.stream()
+                .limit(MAX_GROUPS)
+                .flatMap(group -> group.getValue().stream().limit(MAX_EXAMPLES))
+                .toList();
+        Map<String, DurableTaskInfo> examples = DurableTaskInfo.listOf(latest, reads, /* showsValues= */ false).stream()
+                .collect(Collectors.toMap(DurableTaskInfo::id, task -> task, (one, _) -> one));
         Set<String> superseded = reads.supersededRuns(page.tasks());
-        List<Group> groups = tasksByGroup.entrySet().stream()
-                .map(group -> group(group.getKey(), group.getValue(), superseded, reads))
-                .sorted(Comparator.comparingInt(Group::count).reversed())
+        List<Group> groups = largestFirst.stream()
+                .map(group -> group(group.getKey(), group.getValue(), superseded, examples))
                 .toList();
         return new ErrorReport(
                 groups.stream().limit(MAX_GROUPS).toList(),
@@ -76,7 +85,11 @@ public record ErrorReport(
                 Objects.toString(page.next(), null));
     }
 
-    private static Group group(ErrorGroup group, List<TaskRecord> latestFirst, Set<String> superseded, TaskReads reads) {
+    private static Group group(
+            ErrorGroup group,
+            List<TaskRecord> latestFirst,
+            Set<String> superseded,
+            Map<String, DurableTaskInfo> examples) {
         return new Group(
                 group.id(),
                 group.type(),
@@ -86,7 +99,9 @@ public record ErrorReport(
                 latestFirst.stream().map(TaskRecord::id).filter(superseded::contains).count(),
                 failureTime(latestFirst.get(latestFirst.size() - 1)),
                 failureTime(latestFirst.get(0)),
-                DurableTaskInfo.listOf(latestFirst.stream().limit(MAX_EXAMPLES).toList(), reads, /* showsValues= */ false));
+                latestFirst.stream()
+                        .flatMap(task -> Stream.ofNullable(examples.get(task.id())))
+                        .toList());
     }
 
     /** A task that waits for a retry has neither an end nor the time of a permanent failure, and a dismissed task has lost the latter. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches the counts of durable tasks for the endpoint, because counting many finished tasks in the store is expensive.
  * A result is valid for twenty times the duration of its query, which limits counting to about 5% of the time. An operator
- * command ends that time, because the operator looks for its effect.
+ * command ends that time, because the operator looks for its effect. So during a command for many tasks, each request counts.
  *
  * <p>The lock guards the state, so concurrent callers wait for the running query.
  */

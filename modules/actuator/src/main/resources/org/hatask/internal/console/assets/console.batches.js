@@ -23,8 +23,8 @@ import {
   withoutStore,
 } from './console.parts.js';
 import { batchUrl, taskUrl, url } from './console.route.js';
-import { failedChildren, hasFailures } from './console.task.js';
-import { duration, isoMillis, moment, number, plural, since } from './console.text.js';
+import { failedChildren, hasFailures, innerFailures } from './console.task.js';
+import { duration, isoMillis, moment, number, since } from './console.text.js';
 
 const PAGE = 20;
 const COLUMNS = ['Batch', 'State', 'Progress', 'Started', '#Time'];
@@ -45,7 +45,7 @@ export const batchView = {
   title: ({ id }) => id,
   parent: () => ({ href: url('batches'), text: 'Batches' }),
   load: ({ id, after }) => readSubject(`/batches/${encodeURIComponent(id)}`, { after }),
-  tools: ({ data }) => data && [stateOf(data.batch), batchCommands(data.batch, data.innerBatches), deleteCommand(data)],
+  tools: ({ data }) => data && [stateOf(data.batch), batchCommands(data.batch, data), deleteCommand(data)],
   render({ data, params, now }) {
     if (data === null) {
       return empty('There is no batch with this id. A finished batch is deleted when its retention ends.');
@@ -104,7 +104,7 @@ function list({ batches, next }, { state, children, after }, now) {
   );
 }
 
-function inner({ innerBatches, hasMoreInnerBatches }, now) {
+function inner({ innerBatches = [], hasMoreInnerBatches }, now) {
   const note = [
     'Those with failures first.',
     hasMoreInnerBatches && ` Only ${number(innerBatches.length)} were read, so further batches may have failures.`,
@@ -196,7 +196,7 @@ function deleteCommand({ batch: { id, parent, then }, allowsDelete }) {
 }
 
 /** Without `innerBatches`, as in a list, the dialog cannot name the inner batches. */
-function batchCommands({ id, parent, then, state, failed, startedAt }, innerBatches = []) {
+function batchCommands({ id, parent, then, state, failed, startedAt }, { innerBatches = [], hasMoreInnerBatches } = {}) {
   const retried = innerBatches.filter(
     batch => hasFailures(batch) && ['RUNNING', 'SUCCEEDED', 'FAILED'].includes(batch.state),
   );
@@ -225,7 +225,8 @@ function batchCommands({ id, parent, then, state, failed, startedAt }, innerBatc
           'The failed and parked children run again, except the dismissed ones. Then the task that follows the children runs, even if it has run before. If no child has failed, only that task runs again. The same happens in each inner batch with an unresolved failure.',
         detail: [
           common.detail,
-          retried.length > 0 && ` ${plural(retried.length, 'inner batch has', 'inner batches have')} failures: ${names}.`,
+          retried.length > 0 &&
+            ` ${innerFailures(retried, hasMoreInnerBatches)}: ${names}. An inner batch is left out if all its failures are dismissed.`,
         ],
       }),
   ];

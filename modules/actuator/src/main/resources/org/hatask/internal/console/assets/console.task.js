@@ -40,7 +40,7 @@ export const taskView = {
   async load({ id }) {
     const detail = await readSubject(`/durable/${encodeURIComponent(id)}`);
     const started = detail?.startedBatchId && (await read(`/batches/${encodeURIComponent(detail.startedBatchId)}`));
-    const hasFailedChildren = started?.batch && (started.batch.failed > 0 || started.innerBatches.some(hasFailures));
+    const hasFailedChildren = started?.batch && (started.batch.failed > 0 || started.innerBatches?.some(hasFailures));
     return detail && { ...detail, startedBatch: started?.batch, failedBatch: hasFailedChildren && started };
   },
   tools: ({ data, now }) =>
@@ -75,23 +75,30 @@ export function hasFailures({ state, failed: count }) {
   return state === 'FAILED' || count > 0;
 }
 
+export function innerFailures(batches, mayBeMore) {
+  return `${mayBeMore ? 'At least ' : ''}${plural(batches.length, 'inner batch has', 'inner batches have')} failures`;
+}
+
 /** Renders the failures of a batch. The node searches a part of all failed tasks, so a page can be empty although older children have failed. */
-export function failedChildren({ batch, failures, innerBatches, next }, now, after) {
+export function failedChildren({ batch, failures, innerBatches = [], hasMoreInnerBatches, next }, now, after) {
   const { id, thenId, failed: count, total } = batch;
   const inner = innerBatches.filter(hasFailures);
   const countedInner = inner.filter(each => each.state === 'FAILED' && each.outerBatchId === id && each.id !== thenId);
   const listed = failures.filter(task => task.id !== thenId).length + countedInner.length;
+  const isComplete = !next && !after && !hasMoreInnerBatches;
   const none = next
     ? 'No failed child is on this page. Older pages may have some.'
     : after
       ? 'No older failed child is stored.'
-      : inner.length === 0 && 'No failed child is stored.';
+      : inner.length === 0 && !hasMoreInnerBatches && 'No failed child is stored.';
   const notes = [
     failures.length === 0 && none,
-    inner.length > 0 && link(batchUrl(id), `${plural(inner.length, 'inner batch has', 'inner batches have')} failures.`),
-    countedInner.length > 0 &&
-      `The count includes ${plural(countedInner.length, 'child', 'children')} whose inner batch has failed.`,
-    !next && !after && listed < count && 'The count may include children that were cancelled after their failure.',
+    inner.length > 0 && [link(batchUrl(id), innerFailures(inner, hasMoreInnerBatches)), '.'],
+    hasMoreInnerBatches
+      ? 'Not all inner batches were read. The count includes the children whose inner batch has failed.'
+      : countedInner.length > 0 &&
+        `The count includes ${plural(countedInner.length, 'child', 'children')} whose inner batch has failed.`,
+    isComplete && listed < count && 'The count may include children that were cancelled after their failure.',
   ].filter(Boolean);
   return section(
     {

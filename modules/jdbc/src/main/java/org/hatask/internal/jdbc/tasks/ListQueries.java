@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -93,9 +93,11 @@ record ListQueries(TaskStoreConnections connections, NameQueries names, CorruptR
         Map<String, String> firstIds = heads.stream()
                 .sorted(Comparator.comparingLong(Head::place))
                 .collect(Collectors.toMap(Head::key, Head::id, (first, _) -> first));
-        return quarantine.find(firstIds.values(), /* withPayloads= */ false).stream()
-                .collect(Collectors.toMap(
-                        task -> Objects.requireNonNullElse(task.flow().key(), ""), task -> task, (one, _) -> one));
+        Map<String, TaskRecord> byId = quarantine.find(firstIds.values(), /* withPayloads= */ false).stream()
+                .collect(Collectors.toMap(TaskRecord::id, task -> task, (one, _) -> one));
+        Map<String, TaskRecord> byKey = new HashMap<>();
+        firstIds.forEach((key, id) -> Optional.ofNullable(byId.get(id)).ifPresent(task -> byKey.put(key, task)));
+        return byKey;
     }
 
     List<TaskRecord> list(TaskQuery query) {

@@ -301,6 +301,15 @@ public abstract class FlowControlConformanceTest {
     }
 
     @Test
+    void theFirstTaskOfALongKeyIsFoundByTheWholeKey() {
+        String key = "k".repeat(TaskFlow.MAX_SUMMARY_KEY + 1);
+        String first = submit(2, "mail", key, 0).get(0).id();
+
+        assertThat(store.firstOfKeys(Set.of("mail"), Set.of(key)))
+                .hasEntrySatisfying(key, task -> assertThat(task.id()).isEqualTo(first));
+    }
+
+    @Test
     void aRetryKeepsItsPlace() {
         limits = List.of(ORDERED);
         List<TaskRecord> tasks = submit(2, "mail", "a", 0);
