@@ -18,6 +18,7 @@ public final class DatabaseOutages {
     private static final List<String> STATES = List.of(
             "08", // connection exception
             "25P03", // PostgreSQL has ended an idle transaction
+            "25P04", // PostgreSQL has ended a transaction after its transaction_timeout
             "57P", // PostgreSQL stops, starts or has ended the session
             "90007"); // H2 has closed the connection
 

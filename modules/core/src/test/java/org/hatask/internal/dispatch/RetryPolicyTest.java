@@ -90,6 +90,8 @@ class RetryPolicyTest {
     @ParameterizedTest
     @CsvSource({
         "08006, 0, 8",
+        "25P03, 0, 8",
+        "25P04, 0, 8",
         "57P01, 0, 8",
         "25006, 0, 8",
         "HY000, 1290, 8",
