@@ -32,8 +32,13 @@ import javax.sql.DataSource;
  *
  * <p>An old epoch never passes, at any isolation level. But at {@code REPEATABLE READ} and {@code SERIALIZABLE}, a
  * transaction may miss the changes of the previous writer. In PostgreSQL, a transaction that waited for the fence, or
- * read before it, can fail with SQL state 40001, and must be retried. In MySQL and MariaDB, whose default is
- * {@code REPEATABLE READ}, a transaction that read before the fence continues to see old data.
+ * read before it, can fail with SQL state 40001. In MySQL and MariaDB, whose default is {@code REPEATABLE READ}, a
+ * transaction that read before the fence passes it, but continues to see old data. With {@code innodb_snapshot_isolation}, the
+ * default from MariaDB 11.6.2, that transaction then fails if its own statements change a row that is newer.
+ *
+ * <p>If the database rolls the transaction back during a pass, after a deadlock or with SQL state 40001, the pass throws Spring's
+ * {@code ConcurrencyFailureException}. Repeat the transaction. A durable or scheduled task starts again as after an outage of the
+ * database, even without {@code retry}.
  */
 public interface JdbcFence {
 
@@ -50,7 +55,7 @@ public interface JdbcFence {
      * primary-backup}, every task has an epoch.
      *
      * <p>The first use of a name creates its row. If that transaction rolls back while several writers wait, MariaDB aborts all but one of
-     * them with a deadlock error. Retry those transactions.
+     * them with a deadlock error.
      *
      * @return the epoch
      * @throws StaleEpochException if a newer master has written, or this node is no longer the master; the transaction

@@ -88,6 +88,8 @@ public final class DedicatedConnection {
             log.debug("The JDBC driver does not support a network timeout", e);
             supportsNetworkTimeout = false;
         }
+        // Even at READ COMMITTED, a subquery gives its statement a snapshot.
+        settingRestorers.push(SnapshotCheck.suspend(connection, dialect)::close);
     }
 
     /** Returns where the connection led when HA Task obtained it. */

@@ -23,7 +23,7 @@ public interface Dialect {
     /** The statements that apply a setting or take a lock, and the statements that undo the effect. */
     record Scope(List<String> enter, List<String> leave) {
 
-        static final Scope NONE = new Scope(List.of(), List.of());
+        public static final Scope NONE = new Scope(List.of(), List.of());
     }
 
     /** Returns whether this dialect is for the product, whose name is in lower case. */
@@ -74,6 +74,11 @@ public interface Dialect {
     /** Returns the end of a query that keeps the query from starting the snapshot of its transaction sooner than a write would. */
     default String withoutSnapshot() {
         return "";
+    }
+
+    /** Returns the statements that switch the {@link SnapshotCheck} of this session off and on again. Must not start a snapshot. */
+    default Scope withoutSnapshotCheck(Connection connection) throws SQLException {
+        return Scope.NONE;
     }
 
     /** Returns the kind of an error that the standard SQL states do not describe. Also receives the errors of other databases. */

@@ -79,6 +79,8 @@
  *       end of that transaction, and read the checkpoint from the store.
  *   <li>The outcome is unknown after a submission: a joined row exists if and only if the transaction has committed. A write that waits
  *       for the commit is dropped, and an error is logged.
+ *   <li>A commit fails on a deferred constraint, a serialization failure or a deadlock: that counts as a rollback if the transaction manager
+ *       is a bean, and otherwise as an unknown outcome.
  *   <li>MySQL or MariaDB ends the transaction while the method continues: {@code Markers} in the JDBC module detects that.
  *   <li>The store loses a committed checkpoint in a failover: the next checkpoint gets a number that the attempt has already seen, and its
  *       transaction rolls back.

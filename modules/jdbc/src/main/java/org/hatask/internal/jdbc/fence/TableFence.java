@@ -13,6 +13,7 @@ import org.hatask.FenceBlockedException;
 import org.hatask.JdbcFence;
 import org.hatask.SchemaException;
 import org.hatask.StaleEpochException;
+import org.hatask.StoreUnavailableException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.jdbc.ConnectionQuota;
@@ -21,6 +22,7 @@ import org.hatask.internal.jdbc.DedicatedConnection;
 import org.hatask.internal.jdbc.Dialect;
 import org.hatask.internal.jdbc.Dialects;
 import org.hatask.internal.jdbc.Schema;
+import org.hatask.internal.jdbc.SnapshotCheck;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlStates;
 import org.hatask.internal.jdbc.SqlTemplates;
@@ -31,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -146,8 +149,15 @@ public final class TableFence implements JdbcFence, InitializingBean {
             Waiter waiter = monitor.enter(name, epoch, task != null && task.isDurable());
             try {
                 jdbc.execute((ConnectionCallback<@Nullable Void>) connection -> {
-                    lock(new FenceLock(connection, templatesOf(connection), name), waiter, name, epoch);
-                    return null;
+                    try (SnapshotCheck suspended = SnapshotCheck.suspend(connection, Dialects.of(connection))) {
+                        lock(new FenceLock(connection, templatesOf(connection), name), waiter, name, epoch);
+                        return null;
+                    } catch (SQLException e) {
+                        if (SqlStates.isRolledBack(e)) {
+                            throw conflict(name, e);
+                        }
+                        throw e;
+                    }
                 });
             } finally {
                 waiter.leave();
@@ -291,6 +301,13 @@ public final class TableFence implements JdbcFence, InitializingBean {
                 + " has already written. This transaction cannot commit.");
         log.info("{}", rejection.getMessage());
         return rejection;
+    }
+
+    /** Returns Spring's type for the retry rules of the application. Its cause makes a stored task start again, as after an outage. */
+    private static CannotAcquireLockException conflict(String name, SQLException e) {
+        String message = "Fence '" + name + "' was not passed, because the database rolled the transaction back ("
+                + e.getMessage() + "). Repeat the transaction. READ COMMITTED avoids most of these conflicts.";
+        return new CannotAcquireLockException(message, new StoreUnavailableException(message, e));
     }
 
     /** Runs the pass. If the pass fails, the commit fails too, even if the application catches the exception. */

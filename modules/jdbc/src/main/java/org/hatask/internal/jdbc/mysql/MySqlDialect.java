@@ -147,6 +147,19 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
         return "LOCK IN SHARE MODE";
     }
 
+    /** MariaDB has the check on by default from 11.6.2. MySQL and some older versions of MariaDB lack the variable. */
+    @Override
+    public Scope withoutSnapshotCheck(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'")) {
+            return row.next() && "ON".equals(row.getString(2))
+                    ? new Scope(
+                            List.of("SET innodb_snapshot_isolation = OFF"),
+                            List.of("SET innodb_snapshot_isolation = ON"))
+                    : Scope.NONE;
+        }
+    }
+
     @Override
     public @Nullable ErrorKind classify(SQLException error) {
         for (Throwable cause : error) {

@@ -300,9 +300,10 @@ public final class JdbcTaskStore implements DurableStore, InitializingBean {
         if (joinable != null) {
             // The snapshot of the application's transaction may be too old to contain the task
             // that owns an idempotency key, so the insertion can also search on another connection.
-            List<TaskRecord> stored = joinable.write(
-                            new TaskInsertion(tasks, connections.encryptedColumns(), check, quarantine)::write)
-                    .get();
+            TaskInsertion insertion = new TaskInsertion(tasks, connections.encryptedColumns(), check, quarantine);
+            List<TaskRecord> stored = insertion.isOneStatement()
+                    ? joinable.insert(insertion::write).get()
+                    : joinable.write(insertion::write).get();
             CommitOrder.register(joinable, tasks, connections.encryptedColumns());
             return stored;
         }

@@ -16,6 +16,7 @@ import javax.sql.DataSource;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.transaction.TransactionScope;
 import org.hatask.internal.jdbc.DriverTypes;
+import org.hatask.internal.jdbc.SnapshotCheck;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
@@ -36,7 +37,7 @@ import org.springframework.util.ClassUtils;
 /**
  * Runs statements in the application's transaction on the calling thread, so that a submitted task is committed or
  * rolled back together with the application's data. Uses only the connection that a transaction manager has bound to
- * the thread. This class never borrows a connection, and never commits, rolls back or configures one. Thread-safe.
+ * the thread. This class never borrows a connection, and never commits or rolls back. Thread-safe.
  */
 public final class ApplicationTransaction {
 
@@ -182,10 +183,19 @@ public final class ApplicationTransaction {
 
         /** Returns whether the transaction may not have its connection yet, and a key that the method sets could still choose one. */
         boolean mayChooseTargetLater() {
-            boolean mayRoute = !alwaysJoins(boundDataSource)
+            return isManagedByOrm() ? mayRoute() : isLazyRouter();
+        }
+
+        /** Returns whether a lazy proxy waits with the choice of a database until the first statement. */
+        boolean isLazyRouter() {
+            return mayRoute() && holder.getConnection() instanceof ConnectionProxy;
+        }
+
+        /** An application can write its own router on one of Spring's base classes. */
+        private boolean mayRoute() {
+            return !alwaysJoins(boundDataSource)
                     || dataSource instanceof AbstractDataSource
                     || dataSource instanceof DelegatingDataSource;
-            return mayRoute && (isManagedByOrm() || holder.getConnection() instanceof ConnectionProxy);
         }
 
         /** Runs the action after the last write of the application, in the latest callback that the transaction offers. */
@@ -260,6 +270,15 @@ public final class ApplicationTransaction {
 
         /** Runs the work in the transaction. After a failure the transaction cannot commit, even if the exception is caught. */
         public <T> T write(SqlCallback<SqlSession, T> work) {
+            return insert(session -> {
+                try (SnapshotCheck suspended = SnapshotCheck.suspend(session.connection(), session.dialect())) {
+                    return work.run(session);
+                }
+            });
+        }
+
+        /** Works like {@link #write} in fewer round trips, for work that only inserts rows with new ids, and so locks no existing row. */
+        public <T> T insert(SqlCallback<SqlSession, T> work) {
             holder.requested();
             try {
                 T result = work.run(connections.session(connection()));

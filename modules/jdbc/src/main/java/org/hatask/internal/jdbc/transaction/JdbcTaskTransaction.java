@@ -11,13 +11,13 @@ import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Dialects;
+import org.hatask.internal.jdbc.SnapshotCheck;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
-import org.springframework.jdbc.datasource.ConnectionProxy;
 
 /**
  * Writes the state of running tasks in the transaction of their run. From the write to the commit, the database closes the connection if
@@ -25,7 +25,8 @@ import org.springframework.jdbc.datasource.ConnectionProxy;
  * instance.
  *
  * <p>A statement locks the rows in the order of their ids, like each other change of tasks. It waits for a locked row, because a skipped
- * row would roll back a healthy run.
+ * row would roll back a healthy run. It passes the {@link SnapshotCheck}, because the row of a running task changes only if its attempt
+ * must no longer commit.
  */
 public record JdbcTaskTransaction(
         ApplicationTransaction.Joinable transaction, TaskStoreConnections connections, Writes writes)
@@ -88,8 +89,8 @@ public record JdbcTaskTransaction(
     /** The interrupt of a virtual thread closes the socket, so the driver cancels nothing, and the server may wait for a lock for ever. */
     @Override
     public void limitStatements(Duration timeout) {
-        // A lazy proxy must not choose its connection yet, because the method may still set a routing key.
-        if (transaction.holder().getConnection() instanceof ConnectionProxy) {
+        // A statement would choose the database, although the method may still set a routing key.
+        if (transaction.isLazyRouter()) {
             return;
         }
         run(session -> {
@@ -136,7 +137,12 @@ public record JdbcTaskTransaction(
 
     @Override
     public long saveCheckpoint(JournalStore.Entry checkpoint) {
-        return run(session -> writes.saveCheckpoint(session, checkpoint));
+        // Another transaction of the attempt may have saved a checkpoint since the snapshot of this one.
+        return run(session -> {
+            try (SnapshotCheck suspended = SnapshotCheck.suspend(session.connection(), session.dialect())) {
+                return writes.saveCheckpoint(session, checkpoint);
+            }
+        });
     }
 
     @Override

@@ -22,6 +22,8 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.hatask.SchemaException;
 import org.hatask.StaleEpochException;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.health.DatabaseOutages;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.TenantSchema;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.TransientDataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -450,7 +453,10 @@ abstract class FenceConformanceTest {
                 fence.pass("desk", 2);
                 return entries().equals(List.of(1L, 1L)) ? "fresh" : "old";
             });
-        } catch (TransientDataAccessException e) {
+        } catch (ConcurrencyFailureException e) {
+            assertThat(DatabaseOutages.caused(Outcome.Failed.of(e)))
+                    .as("a task starts again")
+                    .isTrue();
             seen = "refused";
         }
         assertThat(seen).isEqualTo(afterAReadBefore(isolation));

@@ -1,18 +1,27 @@
 package org.hatask.internal.jdbc.fence;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
 import javax.sql.DataSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.Schema;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.transaction.TransactionTimedOutException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @NeedsDatabase(DatabaseKind.MARIADB)
@@ -25,9 +34,10 @@ class MariaDbFenceTest extends FenceConformanceTest {
         this.server = server;
     }
 
+    /** Has the default of MariaDB 11.6.2 and later on every server. */
     @Override
     DataSource dataSource() {
-        return server.dataSource("");
+        return server.dataSource("sessionVariables=innodb_snapshot_isolation=ON");
     }
 
     @Override
@@ -44,6 +54,28 @@ class MariaDbFenceTest extends FenceConformanceTest {
     @Override
     String afterAReadBefore(int isolation) {
         return isolation == Connection.TRANSACTION_REPEATABLE_READ ? "old" : "fresh";
+    }
+
+    @Test
+    void aPassThatTimesOutLeavesSnapshotIsolationOn() throws SQLException {
+        assumeTrue(server.url().startsWith("jdbc:mariadb:"), "MySQL has no such variable");
+        try (Connection waiting = dataSource().getConnection();
+                Connection holding = dataSource().getConnection()) {
+            DataSource single = new SingleConnectionDataSource(waiting, true);
+            TableFence node =
+                    new TableFence(single, new Schema("ha_", Schema.Mode.CHECK), "desk", null, Duration.ofMinutes(1));
+            TransactionTemplate timed = new TransactionTemplate(new DataSourceTransactionManager(single));
+            node.afterPropertiesSet();
+            holding.setAutoCommit(false);
+            SqlSession.execute(holding, List.of("INSERT INTO ha_fence (name, epoch, passes) VALUES ('desk', 1, 0)"));
+            timed.setTimeout(1);
+
+            assertThatThrownBy(() -> timed.executeWithoutResult(_ -> node.pass("desk", 1)))
+                    .isInstanceOfAny(QueryTimeoutException.class, TransactionTimedOutException.class);
+
+            assertThat(SqlSession.queryText(waiting, "SELECT @@innodb_snapshot_isolation"))
+                    .isEqualTo("1");
+        }
     }
 
     @Test

@@ -25,6 +25,11 @@ class MySqlFenceTest extends MariaDbFenceTest {
         super(server);
     }
 
+    @Override
+    DataSource dataSource() {
+        return server.dataSource("");
+    }
+
     /** The driver forbids savepoints in such a transaction. */
     @Test
     void aJtaTransactionPassesTheFence() throws Exception {

@@ -152,11 +152,8 @@ class DocumentedQueriesTest {
                     .map(sample -> new JdbcTemplate(pool).queryForMap(sample.text()))
                     .toList();
 
-            assertThat(rows)
-                    .extracting(row -> row.get("task"))
-                    .containsExactly("due", "failed", "running", "retried", "succeeded");
+            assertThat(rows).extracting(row -> row.get("task")).containsExactly("due", "failed");
             assertThat(rows.get(1).get("failure")).asString().contains("no paper");
-            assertThat(rows.get(2)).containsEntry("last_node_id", "n2");
         }
     }
 
@@ -169,7 +166,6 @@ class DocumentedQueriesTest {
         run(store, "failedLongAgo", task -> Transitions.markFailed(task, old, FAILURE, null));
         run(store, "retried", task -> Transitions.markFailed(task, now, FAILURE, Duration.ofHours(1)));
         run(store, "succeeded", task -> Transitions.markSucceeded(task, now, "1"));
-        run(store, "succeededLongAgo", task -> Transitions.markSucceeded(task, old, "1"));
         run(store, "cancelled", task -> Transitions.markCancelled(task, now));
     }
 

@@ -28,7 +28,10 @@ import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.health.DatabaseOutages;
+import org.hatask.internal.jdbc.ConnectionQuota;
+import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.rows.SqlErrors;
 import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
@@ -39,6 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 @NeedsDatabase(DatabaseKind.MARIADB)
 @Extended
@@ -58,9 +62,10 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
         return "\u0003COMMIT"; // Not "READ COMMITTED".
     }
 
+    /** Has the default of MariaDB 11.6.2 and later on every server. */
     @Override
     DataSource dataSource() {
-        return server.dataSource("sessionVariables=time_zone='-09:30'");
+        return server.dataSource("sessionVariables=time_zone='-09:30',innodb_snapshot_isolation=ON");
     }
 
     /** Simulates a failover. Results of tasks that finish during the failover are written afterwards. */
@@ -89,6 +94,28 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
         assertThatExceptionOfType(SchemaException.class)
                 .isThrownBy(open(withMode, settings())::afterPropertiesSet)
                 .withMessageContaining("EMPTY_STRING_IS_NULL");
+    }
+
+    @Test
+    void snapshotIsolationIsOffOnlyForTheStatementsOfHaTask() throws SQLException {
+        assumeTrue(server.url().startsWith("jdbc:mariadb:"), "MySQL has no such variable");
+        String query = "SELECT @@innodb_snapshot_isolation";
+
+        transaction.executeWithoutResult(_ -> {
+            for (int setting : List.of(1, 0, 1)) {
+                jdbc.execute("SET innodb_snapshot_isolation = " + setting);
+                submit(task("mail").idempotencyKey("k").build(newest));
+                assertThat(jdbc.queryForObject(query, Integer.class)).isEqualTo(setting);
+            }
+        });
+        try (Connection lent = dataSource().getConnection()) {
+            ConnectionSource source = ConnectionSource.of(new SingleConnectionDataSource(lent, true));
+            try (ConnectionQuota quota = new ConnectionQuota(source, 1, ConnectionQuota.BorrowPolicy.ON_DEMAND)) {
+                String whileBorrowed = quota.execute(LEASE, own -> SqlSession.queryText(own.jdbc(), query));
+                assertThat(whileBorrowed).isEqualTo("0");
+            }
+            assertThat(SqlSession.queryText(lent, query)).isEqualTo("1");
+        }
     }
 
     @Test

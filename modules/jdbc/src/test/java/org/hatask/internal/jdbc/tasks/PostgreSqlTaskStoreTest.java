@@ -2,6 +2,8 @@ package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
@@ -27,6 +29,7 @@ import org.awaitility.Awaitility;
 import org.hatask.SchemaException;
 import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.JournalStore;
@@ -38,6 +41,7 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.WaitingTasks;
 import org.hatask.internal.durable.watch.FailureCache;
+import org.hatask.internal.health.DatabaseOutages;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.postgresql.Vacuum;
@@ -56,7 +60,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
@@ -86,6 +92,41 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     DataSource dataSource() {
         // Otherwise the driver tries for ten seconds to cancel a statement on an unresponsive server.
         return server.dataSource("options=-c%20TimeZone=Asia/Tokyo&cancelSignalTimeout=3");
+    }
+
+    @Test
+    void theStatementsOfALazyConnectionAreLimitedUnlessTheMethodCouldStillRouteIt() {
+        AbstractRoutingDataSource router = new AbstractRoutingDataSource() {
+            @Override
+            protected String determineCurrentLookupKey() {
+                return "main";
+            }
+        };
+        router.setTargetDataSources(Map.of("main", pool));
+        router.afterPropertiesSet();
+
+        assertThat(statementTimeoutOfATask(new LazyConnectionDataSourceProxy(pool)))
+                .isEqualTo("1min");
+        assertThat(statementTimeoutOfATask(new LazyConnectionDataSourceProxy(router)))
+                .isEqualTo("0");
+    }
+
+    private String statementTimeoutOfATask(DataSource source) {
+        return new TransactionTemplate(new DataSourceTransactionManager(source)).execute(_ -> {
+            newest.journal().currentTransaction().limitStatements(Duration.ofMinutes(1));
+            return new JdbcTemplate(source).queryForObject("SHOW statement_timeout", String.class);
+        });
+    }
+
+    @Test
+    void aTransactionThatTheServerEndsAfterItsTimeoutCountsAsAnOutage() {
+        assumeTrue(jdbc.queryForObject("SHOW server_version_num", Integer.class) >= 170000, "Needs PostgreSQL 17");
+
+        Throwable failure = catchThrowable(() -> new JdbcTemplate(dataSource())
+                .execute("BEGIN; SET LOCAL transaction_timeout = '500ms'; SELECT pg_sleep(60)"));
+
+        assertThat(failure).hasStackTraceContaining("transaction timeout");
+        assertThat(DatabaseOutages.caused(Outcome.Failed.of(failure))).isTrue();
     }
 
     @Test

@@ -30,11 +30,15 @@ import org.hatask.internal.durable.schedule.Schedules;
 import org.hatask.internal.durable.schedule.TestScheduler;
 import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.jdbc.Dialect;
+import org.hatask.internal.jdbc.Dialects;
+import org.hatask.internal.jdbc.mysql.MySqlDialect;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -266,6 +270,7 @@ public abstract class ScheduleTransactionConformanceTest {
             });
         } catch (ConcurrencyFailureException e) {
             // Some databases cannot lock such a row, and the application repeats its transaction.
+            assertThat(jdbc().execute((ConnectionCallback<Dialect>) Dialects::of)).isNotInstanceOf(MySqlDialect.class);
             commit(() -> schedules.remove("mail", "a"));
         }
 

@@ -2,6 +2,7 @@ package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.sql.Connection;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import org.hatask.internal.durable.batch.Member;
 import org.hatask.internal.durable.model.JournalStore.TaskTransaction;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.jdbc.Database;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -117,6 +119,45 @@ abstract class TaskRunConformanceTest extends TaskTransactionConformanceTest {
             assertThat(ids("ha_task")).isEmpty();
             assertThat(ids("ha_task_marker")).isEmpty();
         }
+    }
+
+    @Test
+    void aRunCommitsAlthoughOtherTasksHaveChangedSinceItsSnapshot() {
+        transaction.setIsolationLevel(Connection.TRANSACTION_REPEATABLE_READ);
+        for (int size : List.of(1, 2, 9, 100)) {
+            List<TaskRecord> run = claimNew(size);
+
+            boolean committed = commitIf(own -> {
+                ids("ha_task");
+                return inOtherThread(() -> {
+                            List<TaskRecord> others = claimNew(20);
+                            return commitIf(other -> writeAll(other, others));
+                        })
+                        && writeAll(own, run);
+            });
+
+            assertThat(committed).isTrue();
+            assertThat(ids("ha_task")).isEmpty();
+        }
+    }
+
+    @Test
+    void aCheckpointThatIsNewerThanTheSnapshotIsReplacedUnlessTheTransactionFails() {
+        TaskRecord task = claimNew(1).getFirst();
+        transaction.setIsolationLevel(Connection.TRANSACTION_REPEATABLE_READ);
+
+        Throwable failure = catchThrowable(() -> commitIf(own -> {
+            ids("ha_task_checkpoint");
+            inOtherThread(() -> newest.journal().write(List.of(checkpoint(task, List.of("first"), 0))));
+            return own.keepClaims(List.of(task)) && own.saveCheckpoint(checkpoint(task, List.of("second"), 0)) > 0;
+        }));
+
+        if (database() == Database.MYSQL) {
+            assertThat(failure).isNull();
+        } else if (database() == Database.POSTGRESQL) {
+            assertThat(failure).isInstanceOf(ConcurrencyFailureException.class);
+        }
+        assertThat(blocksOf(task)).containsExactly(failure == null ? "second" : "first");
     }
 
     @Test

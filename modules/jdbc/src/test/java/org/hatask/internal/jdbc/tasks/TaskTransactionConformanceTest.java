@@ -250,8 +250,10 @@ abstract class TaskTransactionConformanceTest extends TaskTableConformanceTest {
 
         Throwable failure = catchThrowable(duplicate::run);
 
-        // MySQL's locking reads ignore the snapshot.
-        if (failure != null || database() != Database.MYSQL) {
+        // In MySQL and MariaDB, the locking reads of the store ignore the snapshot.
+        if (database() == Database.MYSQL) {
+            assertThat(failure).isNull();
+        } else {
             assertThat(failure).isInstanceOf(ConcurrencyFailureException.class);
         }
         assertThat(pending(newest)).extracting(TaskRecord::id).containsExactly(first.id());
@@ -671,6 +673,9 @@ abstract class TaskTransactionConformanceTest extends TaskTableConformanceTest {
         }));
 
         assertThat(pending(newest)).hasSize(failure instanceof ConcurrencyFailureException ? 1 : 0);
+        if (database() == Database.MYSQL) {
+            assertThat(failure).isNull();
+        }
     }
 
     private TaskRecord startTaskWithKey(String key) {
