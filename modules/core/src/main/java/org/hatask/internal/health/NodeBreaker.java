@@ -264,7 +264,9 @@ final class NodeBreaker {
             case HALF_OPEN ->
                 new StatusWithReason(
                         BreakerStatus.PROBING,
-                        before == State.OPEN ? "its quarantine is over; the cause was: " + health.reason() : "its circuit breaker is half open");
+                        before == State.OPEN
+                                ? "its quarantine is over; the cause was: " + health.reason()
+                                : "its circuit breaker is half open");
             case CLOSED, DISABLED, METRICS_ONLY -> UP;
         };
     }

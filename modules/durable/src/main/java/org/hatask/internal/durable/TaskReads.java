@@ -145,8 +145,9 @@ public final class TaskReads {
 
     /** The names of one limit share the order of a key. */
     private List<String> namesInOrderWith(String task) {
-        return TaskLimit.tasksOf(ClusterLimits.applyingTo(task, mode.runtime().limits.declared()).stream()
-                .filter(TaskLimit::ordered));
+        return TaskLimit.tasksOf(
+                ClusterLimits.applyingTo(task, mode.runtime().limits.declared()).stream()
+                        .filter(TaskLimit::ordered));
     }
 
     private static String keyOf(TaskRecord task) {

@@ -31,7 +31,8 @@ public final class SnapshotCheck implements AutoCloseable {
 
     /** Switches the check off, if the session has one and the database allows that. */
     public static SnapshotCheck suspend(Connection connection, Dialect dialect) throws SQLException {
-        // Spring's proxies refuse statements after the timeout of the transaction, also the one that restores the check.
+        // Spring's proxies refuse statements after the timeout of the transaction, also the one that restores the
+        // check.
         Connection target = DataSourceUtils.getTargetConnection(connection);
         Object physical = DriverTypes.physical(target);
         if (UNCHECKED.contains(physical)) {

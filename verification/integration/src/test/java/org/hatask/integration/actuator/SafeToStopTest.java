@@ -266,9 +266,11 @@ class SafeToStopTest {
             drainN1(cluster);
 
             for (HaTestNode node : List.of(n1, n2)) {
-                await().untilAsserted(() -> assertThat(Operator.read(node.context(), "events").path("events"))
+                await().untilAsserted(() -> assertThat(
+                                Operator.read(node.context(), "events").path("events"))
                         .filteredOn(event -> event.path("kind").asText().equals("TASK_INTERRUPTED"))
-                        .map(event -> event.path("node").asText() + " " + event.path("text").asText())
+                        .map(event -> event.path("node").asText() + " "
+                                + event.path("text").asText())
                         .singleElement()
                         .asString()
                         .startsWith("n1 interrupted a running task named close"));

@@ -187,10 +187,10 @@ class ConsoleAllViewsTest extends ConsoleFixture {
             }
             browser.awaitText("#running", "not known at present");
             for (String section : List.of("/schedules", "/durable", "/batches/y", "/limits", "/members")) {
-                await().untilAsserted(() -> assertThat(
-                                HTTP.get(endpoint + section).statusCode())
-                        .as(section)
-                        .isEqualTo(503));
+                await().untilAsserted(
+                                () -> assertThat(HTTP.get(endpoint + section).statusCode())
+                                        .as(section)
+                                        .isEqualTo(503));
             }
         };
         nodes.start(StartingSlowly.class, "paying", properties);

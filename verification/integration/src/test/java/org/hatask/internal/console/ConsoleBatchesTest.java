@@ -183,8 +183,9 @@ class ConsoleBatchesTest extends ConsoleFixture {
             String id = durable.batch(
                     "books.close",
                     () -> List.of(5, 0)
-                            .forEach(shard -> regions.add(
-                                    durable.prepare("books.region", shard).submit().id())));
+                            .forEach(shard -> regions.add(durable.prepare("books.region", shard)
+                                    .submit()
+                                    .id())));
             open("batches");
             browser.goTo("#/batches/batch?id=" + id);
             browser.awaitText("#details", "2 of 2", "1 failed");

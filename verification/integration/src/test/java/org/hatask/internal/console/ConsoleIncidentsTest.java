@@ -275,7 +275,8 @@ class ConsoleIncidentsTest extends ConsoleFixture {
         confirm(button("Resume n2"));
 
         AvailabilityChangeEvent.publish(nodes.node("n2"), ReadinessState.REFUSING_TRAFFIC);
-        awaitDialog("Promote n2", "Warning: n2 is UNFIT (its readiness is REFUSING_TRAFFIC)", "n1 hands over. Tasks that");
+        awaitDialog(
+                "Promote n2", "Warning: n2 is UNFIT (its readiness is REFUSING_TRAFFIC)", "n1 hands over. Tasks that");
         confirm(button("Promote n2"));
         browser.awaitText("#summary", "Tasks may fail, because they must run on the unhealthy node n2");
         picture("unfit-primary");

@@ -36,9 +36,7 @@ class ConsoleNodesTest extends DeskFixture {
         browser.press("Enter");
         browser.awaitTrue("document.getElementById('confirm').open");
         assertThat(browser.text("#confirm-title")).isEqualTo("Drain " + worker + "?");
-        assertThat(browser.text("#confirm-text"))
-                .contains("gets no new tasks")
-                .doesNotContain("Warning");
+        assertThat(browser.text("#confirm-text")).contains("gets no new tasks").doesNotContain("Warning");
         Axe.assertAccessible(browser, "confirmation");
         picture("confirmation");
         // The close event reaches the page some time after the dialog has closed.

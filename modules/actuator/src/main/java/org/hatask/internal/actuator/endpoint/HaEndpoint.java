@@ -90,7 +90,9 @@ public class HaEndpoint {
         // The history also has the commands that a load balancer has sent to other nodes.
         TaskCountsCache<TaskCounts> counts = new TaskCountsCache<>(
                 manager.reads()::counts,
-                () -> List.of(finishedCommands.get(), cluster.state().view().commands().history()),
+                () -> List.of(
+                        finishedCommands.get(),
+                        cluster.state().view().commands().history()),
                 System::nanoTime);
         this.tasks = new DurableTaskReader(manager, manager.reads(), counts, showsValues);
         this.taskCommands = new DurableTaskCommands(manager, durable);
@@ -154,7 +156,10 @@ public class HaEndpoint {
             case "schedules" -> schedules.list(task, state, search, after, limit);
             case "batches" -> batches.overview(state, children, after, limit);
             case "limits" -> limits.overview();
-            case "groups" -> key == null || !cluster.view().isJoined() ? reportSection("groups") : Map.of("partitions", partitionsOf(key));
+            case "groups" ->
+                key == null || !cluster.view().isJoined()
+                        ? reportSection("groups")
+                        : Map.of("partitions", partitionsOf(key));
             default -> reportSection(path[0]);
         });
     }
@@ -184,7 +189,9 @@ public class HaEndpoint {
         HaReport report = needsStatistics ? reporter.report() : reporter.report(ClusterStatistics.NONE);
         if (report.members().isEmpty() && (section.equals("members") || section.equals("groups"))) {
             return new WebEndpointResponse<>(
-                    Map.of("message", "The " + section + " are not known at present, because this node has not joined."),
+                    Map.of(
+                            "message",
+                            "The " + section + " are not known at present, because this node has not joined."),
                     503);
         }
         return switch (section) {

@@ -39,7 +39,9 @@ public record HaHealth(ClusterParts parts, MasterComponents components, HaReport
         Master master = view.master();
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("node", view.self().id());
-        details.put("role", NodeRole.of(view.self(), parts.election().mastership().isHeld()).name());
+        details.put(
+                "role",
+                NodeRole.of(view.self(), parts.election().mastership().isHeld()).name());
         details.put("master", master == null ? "none" : master.nodeId());
         details.put("epoch", view.lastEpoch());
         details.put("members", view.members().size());

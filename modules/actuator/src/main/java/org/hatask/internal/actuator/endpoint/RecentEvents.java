@@ -119,7 +119,8 @@ public final class RecentEvents implements ClusterListener {
             add(
                     HaReport.EventKind.NO_MASTER,
                     before.master().nodeId(),
-                    "stopped being master in epoch " + before.master().epoch() + ", which left the cluster without a master");
+                    "stopped being master in epoch " + before.master().epoch()
+                            + ", which left the cluster without a master");
         }
     }
 
@@ -131,7 +132,10 @@ public final class RecentEvents implements ClusterListener {
         if (isNew && !hasReturned) {
             departures.onJoined(node, clock.instant());
         }
-        add(HaReport.EventKind.JOINED, node.id(), (isNew ? "joined the cluster" : "was already a member") + " (" + node.uri() + ")");
+        add(
+                HaReport.EventKind.JOINED,
+                node.id(),
+                (isNew ? "joined the cluster" : "was already a member") + " (" + node.uri() + ")");
     }
 
     private void recordDeparture(Node node, ClusterView before, ClusterView after) {
@@ -186,7 +190,8 @@ public final class RecentEvents implements ClusterListener {
                     HaReport.EventKind.STATE,
                     after.id(),
                     switch (after.state()) {
-                        case UP -> before.state() == NodeState.DRAINED ? "is no longer drained" : "is no longer about to stop";
+                        case UP ->
+                            before.state() == NodeState.DRAINED ? "is no longer drained" : "is no longer about to stop";
                         case DRAINING -> "is about to stop";
                         case DRAINED -> "was drained by an operator";
                     });
@@ -224,7 +229,10 @@ public final class RecentEvents implements ClusterListener {
     @EventListener
     synchronized void on(ConcernEvent concern) {
         String node = concern.node();
-        if (node != null && BLAMING.contains(concern.runbook()) && !concern.ended() && concern.severity() != ConcernEvent.Severity.INFO) {
+        if (node != null
+                && BLAMING.contains(concern.runbook())
+                && !concern.ended()
+                && concern.severity() != ConcernEvent.Severity.INFO) {
             blamed.put(concern.id(), node);
             add(HaReport.EventKind.HEALTH, node, "was blamed by the status, because it " + concern.text());
             return;
@@ -237,7 +245,8 @@ public final class RecentEvents implements ClusterListener {
 
     /** Records the interruptions that are new in the statistics of a member. */
     synchronized void recordInterruptions(Node node, Map<String, Interruptions> byTask) {
-        Map<String, Integer> recorded = recordedInterruptions.computeIfAbsent(node.incarnation(), any -> new HashMap<>());
+        Map<String, Integer> recorded =
+                recordedInterruptions.computeIfAbsent(node.incarnation(), any -> new HashMap<>());
         byTask.forEach((task, all) -> {
             int added = all.count() - recorded.getOrDefault(task, 0);
             if (added > 0) {

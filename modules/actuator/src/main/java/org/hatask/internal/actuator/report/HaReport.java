@@ -221,7 +221,10 @@ public record HaReport(
      * @param by the operator's name; null if the first node has appointed itself, or if a failed promotion was reverted
      */
     public record AppointmentInfo(
-            @Nullable String node, @Nullable String demoted, Instant since, @Nullable String by) {}
+            @Nullable String node,
+            @Nullable String demoted,
+            Instant since,
+            @Nullable String by) {}
 
     /**
      * The node that created the report.

@@ -116,7 +116,12 @@ public record NodeStatistics(
             }
         }
         return new NodeStatistics(
-                executor.queued(), tasks, blocked, components, executor.attempts().interruptions(), drain);
+                executor.queued(),
+                tasks,
+                blocked,
+                components,
+                executor.attempts().interruptions(),
+                drain);
     }
 
     /** Converts to milliseconds with three decimal places. */

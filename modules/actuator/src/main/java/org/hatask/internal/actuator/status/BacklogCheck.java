@@ -164,8 +164,9 @@ final class BacklogCheck implements Check {
                     .about(Subject.ofTask(run.task(), run.id())));
         }
         for (var tasks : durable.unrunnable()) {
-            String text = TaskCounts.format(tasks.waiting()) + (tasks.waiting() == 1 ? " durable task " : " durable tasks ") + tasks.task()
-                    + " cannot be executed: " + tasks.why();
+            String text =
+                    TaskCounts.format(tasks.waiting()) + (tasks.waiting() == 1 ? " durable task " : " durable tasks ")
+                            + tasks.task() + " cannot be executed: " + tasks.why();
             found.add(warning(Runbook.DURABLE_TASKS_WITHOUT_NODE, text, tasks.remedy())
                     .about(Subject.ofTask(tasks.task(), null)));
         }

@@ -122,9 +122,12 @@ public final class DurableTaskCommands {
         String leftOut = action == BulkChange.Action.DELETE
                 ? " left out. A task stays if it is unfinished, belongs to a batch, halts a key or has changed."
                 : " left out because of concurrent changes.";
-        String message = Phrases.count(result.changed(), "task was", "tasks were") + done
+        String message = Phrases.count(result.changed(), "task was", "tasks were")
+                + done
                 + (leavesHaltedKeys ? " Failures that halt an ordered key stay: retry or cancel these tasks." : "")
-                + (result.conflicts() == 0 ? "" : " " + Phrases.count(result.conflicts(), "task was", "tasks were") + leftOut)
+                + (result.conflicts() == 0
+                        ? ""
+                        : " " + Phrases.count(result.conflicts(), "task was", "tasks were") + leftOut)
                 + (result.next() == null
                         ? ""
                         : " More tasks may match: repeat the command with 'asOf', and with 'next' as 'after'.");
@@ -231,6 +234,9 @@ public final class DurableTaskCommands {
                             + Phrases.existing("durable task", reads.names()));
         }
         Set<String> paused = reads.paused();
-        return new Message(paused.isEmpty() ? "No task name is paused now." : "The tasks named " + Phrases.list(paused) + " are paused now.");
+        return new Message(
+                paused.isEmpty()
+                        ? "No task name is paused now."
+                        : "The tasks named " + Phrases.list(paused) + " are paused now.");
     }
 }

@@ -96,7 +96,10 @@ public record ErrorReport(
                 group.pattern(),
                 latestFirst.size(),
                 latestFirst.stream().filter(task -> task.failedAt() != null).count(),
-                latestFirst.stream().map(TaskRecord::id).filter(superseded::contains).count(),
+                latestFirst.stream()
+                        .map(TaskRecord::id)
+                        .filter(superseded::contains)
+                        .count(),
                 failureTime(latestFirst.get(latestFirst.size() - 1)),
                 failureTime(latestFirst.get(0)),
                 latestFirst.stream()

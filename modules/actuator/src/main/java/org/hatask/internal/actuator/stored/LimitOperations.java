@@ -116,6 +116,7 @@ public final class LimitOperations {
     private RequestException unknownLimit(String name) {
         return new RequestException(
                 404,
-                "No running node declares a limit '" + sanitize(name) + "'. " + Phrases.existing("limit", declaredNames()));
+                "No running node declares a limit '" + sanitize(name) + "'. "
+                        + Phrases.existing("limit", declaredNames()));
     }
 }

@@ -58,7 +58,9 @@ public record ScheduleOperations(TaskManager manager) {
             ZoneId defaultZone,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<Integer, BatchStatus> batches,
             boolean startsBatch,
-            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable MissedTimes missedTimes) {}
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            MissedTimes missedTimes) {}
 
     /**
      * One page of schedules.
@@ -99,13 +101,12 @@ public record ScheduleOperations(TaskManager manager) {
             @Nullable String search,
             @Nullable String after,
             @Nullable String limit) {
-        ScheduleQuery.Filter filter =
-                switch (state == null ? null : state.toLowerCase(Locale.ROOT)) {
-                    case null -> ScheduleQuery.Filter.ALL;
-                    case "failed" -> ScheduleQuery.Filter.FAILED;
-                    case "paused" -> ScheduleQuery.Filter.PAUSED;
-                    default -> throw invalid("'state' must be failed or paused.");
-                };
+        ScheduleQuery.Filter filter = switch (state == null ? null : state.toLowerCase(Locale.ROOT)) {
+            case null -> ScheduleQuery.Filter.ALL;
+            case "failed" -> ScheduleQuery.Filter.FAILED;
+            case "paused" -> ScheduleQuery.Filter.PAUSED;
+            default -> throw invalid("'state' must be failed or paused.");
+        };
         ScheduleQuery query = new ScheduleQuery(
                 search == null ? "" : search,
                 filter,
@@ -171,8 +172,10 @@ public record ScheduleOperations(TaskManager manager) {
     }
 
     private Map<Integer, DurableTaskInfo> recentTasks(Schedules.ScheduleView view) {
-        List<DurableTaskInfo> tasks = DurableTaskInfo.listOf(manager.schedules().recentRuns(view), manager.reads(), false);
-        return byIndex(view.recentRunIds(), tasks.stream().collect(Collectors.toMap(DurableTaskInfo::id, task -> task)));
+        List<DurableTaskInfo> tasks =
+                DurableTaskInfo.listOf(manager.schedules().recentRuns(view), manager.reads(), false);
+        return byIndex(
+                view.recentRunIds(), tasks.stream().collect(Collectors.toMap(DurableTaskInfo::id, task -> task)));
     }
 
     /** Returns a {@link ScheduleDetail}, or null if the schedule does not exist. */
@@ -200,14 +203,16 @@ public record ScheduleOperations(TaskManager manager) {
         }
         String verb = StoreRequests.verb(action);
         String id = scheduleId == null ? "" : scheduleId;
-        if (skipMissed != null && !(verb.equals("resume") && List.of("true", "false").contains(skipMissed))) {
+        if (skipMissed != null
+                && !(verb.equals("resume") && List.of("true", "false").contains(skipMissed))) {
             throw invalid("'skipMissed' must be true or false, and belongs to the action resume.");
         }
         // Handled before the check that the manager runs stored tasks, because a scheduled run can also fail without a
         // task store.
         if (verb.equals("dismiss") && id.isEmpty() && manager.isRunning()) {
             int dismissed = manager.commands().dismissSchedules(task);
-            return new DurableTaskCommands.ChunkResponse(Phrases.count(dismissed, "failure was", "failures were") + " dismissed.", dismissed, 0, null, null);
+            return new DurableTaskCommands.ChunkResponse(
+                    Phrases.count(dismissed, "failure was", "failures were") + " dismissed.", dismissed, 0, null, null);
         }
         requireRunning(manager);
         Schedules schedules = manager.schedules();
@@ -241,7 +246,9 @@ public record ScheduleOperations(TaskManager manager) {
                 .orElse("");
         return pausedOrResumed(
                 "resume",
-                skipsMissed ? orConflict(() -> schedules.resumeWithoutMissedTimes(task, id)) : schedules.pause(task, id, false),
+                skipsMissed
+                        ? orConflict(() -> schedules.resumeWithoutMissedTimes(task, id))
+                        : schedules.pause(task, id, false),
                 missed);
     }
 
@@ -257,7 +264,8 @@ public record ScheduleOperations(TaskManager manager) {
     private ScheduleResponse pausedOrResumed(String verb, Optional<HaSchedule> changed, String missed) {
         HaSchedule schedule = changed.orElseThrow(() -> new RequestException(
                 404,
-                "There is no such schedule. To " + verb + " a whole task name, send the command to the section durable."));
+                "There is no such schedule. To " + verb
+                        + " a whole task name, send the command to the section durable."));
         String others = manager.reads().paused().contains(schedule.task())
                 ? "The whole task name is paused until you resume it in the section durable."
                 : "The task's other schedules are unchanged.";

@@ -196,7 +196,10 @@ function deleteCommand({ batch: { id, parent, then }, allowsDelete }) {
 }
 
 /** Without `innerBatches`, as in a list, the dialog cannot name the inner batches. */
-function batchCommands({ id, parent, then, state, failed, startedAt }, { innerBatches = [], hasMoreInnerBatches } = {}) {
+function batchCommands(
+  { id, parent, then, state, failed, startedAt },
+  { innerBatches = [], hasMoreInnerBatches } = {},
+) {
   const retried = innerBatches.filter(
     batch => hasFailures(batch) && ['RUNNING', 'SUCCEEDED', 'FAILED'].includes(batch.state),
   );
@@ -216,7 +219,8 @@ function batchCommands({ id, parent, then, state, failed, startedAt }, { innerBa
         effect:
           'After about a second, no further child starts. Running children are asked to stop. The task that follows the children does not run, or is stopped. This cannot be undone.',
       }),
-    (state === 'FAILED' || (failed + retried.length > 0 && Boolean(startedAt) && (isRunning || state === 'SUCCEEDED'))) &&
+    (state === 'FAILED' ||
+      (failed + retried.length > 0 && Boolean(startedAt) && (isRunning || state === 'SUCCEEDED'))) &&
       command({
         ...common,
         verb: 'Retry',

@@ -300,7 +300,10 @@ function nodeCommands(node, report) {
       nodeCommand(
         'Promote',
         node,
-        `The node becomes ${word}. ${takeOver(all.find(({ id }) => id === master?.id), word)}`,
+        `The node becomes ${word}. ${takeOver(
+          all.find(({ id }) => id === master?.id),
+          word,
+        )}`,
         { epoch: master?.epoch, warnings: [healthWarning(node, report), promoteWarning(node, report)] },
       ),
     isMaster &&
@@ -417,7 +420,9 @@ function appointment(appointed, now) {
   const text = appointed?.node
     ? `${appointed.node} was appointed`
     : appointed?.demoted && `${appointed.demoted} was demoted`;
-  return text ? ` ${text} ${appointed.by ? `by ${appointed.by}` : 'automatically'} at ${moment(appointed.since, now)}.` : '';
+  return text
+    ? ` ${text} ${appointed.by ? `by ${appointed.by}` : 'automatically'} at ${moment(appointed.since, now)}.`
+    : '';
 }
 
 function changes(terms, now) {

@@ -137,7 +137,11 @@ function keyPartitions(byGroup, report, now) {
   return (
     rows.length > 0 &&
     section(
-      { id: 'by-partition', title: 'Partitions of this key', note: 'A call with exactly this key goes to the master of its partition' },
+      {
+        id: 'by-partition',
+        title: 'Partitions of this key',
+        note: 'A call with exactly this key goes to the master of its partition',
+      },
       folded('Partitions of this key', ['Partition', 'Master', 'Since'], rows),
     )
   );

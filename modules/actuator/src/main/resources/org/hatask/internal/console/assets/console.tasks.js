@@ -177,9 +177,13 @@ function nameTools(name, { byTask, pausedTasks }) {
   return [
     link(url('schedules', { task: name }), 'Schedules of this name'),
     pausedTasks.includes(name)
-      ? [badge('warn', 'PAUSED'), forName('Resume', 
+      ? [
+          badge('warn', 'PAUSED'),
+          forName(
+            'Resume',
             'The waiting tasks of this name start again. Its schedules catch up on missed times at once, unless you first skip those times in the list of schedules.',
-          )]
+          ),
+        ]
       : name in byTask &&
         forName(
           'Pause',

@@ -74,8 +74,8 @@ class AlertQueueTest {
         List<String> posted = new ArrayList<>();
         for (int end = second + seconds; second < end; second += 5) {
             long now = Duration.ofSeconds(second).toNanos();
-            List<Alert> alerts =
-                    queue.update(new Status(Set.of(), List.of(findings), phase, diagnosis, Set.of()), self, members, now);
+            List<Alert> alerts = queue.update(
+                    new Status(Set.of(), List.of(findings), phase, diagnosis, Set.of()), self, members, now);
             if (!alerts.isEmpty()) {
                 queue.onPosted(accepts, now);
             }

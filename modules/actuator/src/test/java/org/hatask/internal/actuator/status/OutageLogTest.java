@@ -31,7 +31,11 @@ class OutageLogTest {
 
     private static Status status(Finding... findings) {
         return new Status(
-                Set.of(TaskCategory.MASTER, TaskCategory.WORKER), List.of(findings), NodePhase.RUNNING, Diagnosis.NONE, Set.of());
+                Set.of(TaskCategory.MASTER, TaskCategory.WORKER),
+                List.of(findings),
+                NodePhase.RUNNING,
+                Diagnosis.NONE,
+                Set.of());
     }
 
     private void check(int times) {

@@ -45,7 +45,8 @@ class StatusEvaluatorTest {
 
     private static final Instant NOON = Instant.parse("2026-11-29T12:00:00Z");
     private static final URI ADDRESS = URI.create("http://n1");
-    private static final HaReport.OwnNode SELF = new HaReport.OwnNode("n1", "a", NodeRole.MASTER, "UP", ADDRESS, NOON, 0, false);
+    private static final HaReport.OwnNode SELF =
+            new HaReport.OwnNode("n1", "a", NodeRole.MASTER, "UP", ADDRESS, NOON, 0, false);
     private static final HaReport.HealthInfo HEALTHY = new HaReport.HealthInfo(HealthStatus.UP, null, NOON);
     private static final HaReport.HealthInfo LOST =
             new HaReport.HealthInfo(HealthStatus.UNREACHABLE, "connection refused", NOON);

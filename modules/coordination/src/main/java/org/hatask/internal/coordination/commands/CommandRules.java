@@ -140,7 +140,8 @@ record CommandRules(boolean operatorChoosesMaster) {
 
     private static String notAMember(String nodeId, ClusterView view) {
         return "There is no member " + nodeId + " now. "
-                + Phrases.existing("member", view.members().stream().map(Node::id).toList());
+                + Phrases.existing(
+                        "member", view.members().stream().map(Node::id).toList());
     }
 
     /** Refuses a command while an earlier promotion or demotion is in progress. */

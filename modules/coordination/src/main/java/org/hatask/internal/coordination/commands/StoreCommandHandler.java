@@ -225,7 +225,9 @@ public final class StoreCommandHandler implements CommandHandler {
         private OperatorAction supersede(OperatorAction earlier) {
             return movesMaster(action) && movesMaster(earlier) && !earlier.id().equals(action.id())
                     ? earlier.withResult(
-                            CommandResult.FAILED, "The command was replaced by a later one from " + action.by() + ".", loop.now())
+                            CommandResult.FAILED,
+                            "The command was replaced by a later one from " + action.by() + ".",
+                            loop.now())
                     : earlier;
         }
 

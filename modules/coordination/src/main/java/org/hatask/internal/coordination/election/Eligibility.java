@@ -53,7 +53,8 @@ record Eligibility(EligibilityStatus status, String cause) {
                     && view.isJoined()
                     && !view.canAnotherNodeBecomeMaster();
             return new Eligibility(
-                    lastResort ? EligibilityStatus.ELECTABLE : EligibilityStatus.BARRED, self.id() + " began to shut down");
+                    lastResort ? EligibilityStatus.ELECTABLE : EligibilityStatus.BARRED,
+                    self.id() + " began to shut down");
         }
         if (!self.mayBecomeMaster()) {
             return new Eligibility(EligibilityStatus.BARRED, self.id() + " is " + self.state());

@@ -65,7 +65,10 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         String group = OneLine.of(target, MAX_NAME);
         String why = command.why() == null ? "" : " (" + command.why() + ")";
         // Only a promotion or a demotion stores its cause.
-        String cause = command.by() + (command.kind() == CommandKind.PROMOTE ? " promoted " : " demoted ") + command.node() + why;
+        String cause = command.by()
+                + (command.kind() == CommandKind.PROMOTE ? " promoted " : " demoted ")
+                + command.node()
+                + why;
         CompletableFuture<OperatorAction> result = new CompletableFuture<>();
         loop.execute(() -> attempt(command, action, group, cause, MAX_TRIES, result));
         return Timeouts.completeAfter(

@@ -395,10 +395,13 @@ public final class Transitions {
 
     /** Fails a task whose time to live has expired: PENDING or RETRY_WAIT → FAILED. Called by the {@code Housekeeper}. */
     public static TaskRecord markExpired(TaskRecord task, Instant now) {
-        String last =
-                task.failure() == null ? "" : " The last error was: " + task.failure().message();
+        String last = task.failure() == null
+                ? ""
+                : " The last error was: " + task.failure().message();
         String message = "The time to live expired before the "
-                + (task.attempt() == 0 ? "first attempt." : "next attempt, after " + Phrases.count(task.attempt(), "attempt", "attempts") + ".")
+                + (task.attempt() == 0
+                        ? "first attempt."
+                        : "next attempt, after " + Phrases.count(task.attempt(), "attempt", "attempts") + ".")
                 + last;
         return failWithoutAttempt(task, now, new TaskFailure(TaskFailure.Kind.EXPIRED, message, null));
     }

@@ -3,7 +3,6 @@ package org.hatask.internal.durable.schedule;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
-import org.hatask.Misfire;
 import org.hatask.internal.definition.CronTimes.NoProgressException;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -40,12 +39,11 @@ public record MissedTimes(List<Instant> first, int count, boolean hasMore, int r
                 .map(Timetable::next)
                 .toList();
         int count = Math.min(times.size(), MAX_COUNTED);
-        int runs =
-                switch (MissedRuns.policy(left, schedule.misfire())) {
-                    case RUN_ALL -> count;
-                    case RUN_ONCE -> 1;
-                    case SKIP -> isLate(schedule, run, now) ? 0 : 1;
-                };
+        int runs = switch (MissedRuns.policy(left, schedule.misfire())) {
+            case RUN_ALL -> count;
+            case RUN_ONCE -> 1;
+            case SKIP -> isLate(schedule, run, now) ? 0 : 1;
+        };
         return new MissedTimes(times.stream().limit(MAX_NAMED).toList(), count, times.size() > count, runs);
     }
 
@@ -85,10 +83,12 @@ public record MissedTimes(List<Instant> first, int count, boolean hasMore, int r
 
     /** A time that waits for another run is not late. A pause of the whole name lets the schedule store its run, which then waits. */
     private static boolean isLate(Schedule schedule, @Nullable TaskRecord run, Instant now) {
-        Instant startable =
-                StoredTimes.later(schedule.timetable().next(), schedule.history().busyUntil());
+        Instant startable = StoredTimes.later(
+                schedule.timetable().next(), schedule.history().busyUntil());
         return run == null
                 ? schedule.run() == null && schedule.isLate(now, startable, now)
-                : schedule.isForNextTime(run) && run.attempt() == 0 && schedule.isLate(run.submittedAt(), startable, now);
+                : schedule.isForNextTime(run)
+                        && run.attempt() == 0
+                        && schedule.isLate(run.submittedAt(), startable, now);
     }
 }

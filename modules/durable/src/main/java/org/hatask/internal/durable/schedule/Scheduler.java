@@ -477,7 +477,10 @@ final class Scheduler {
                         .map(found -> found.stored().then())
                         .isPresent();
         Instant busyUntil = waitedForBatch ? run.dueAt() : schedule.history().busyUntil();
-        return schedule.isLate(run.submittedAt(), StoredTimes.later(schedule.timetable().next(), busyUntil), now)
+        return schedule.isLate(
+                        run.submittedAt(),
+                        StoredTimes.later(schedule.timetable().next(), busyUntil),
+                        now)
                 && missedRuns.check(schedule.identity(), schedule.timetable(), schedule.misfire(), busyUntil, now);
     }
 

@@ -459,8 +459,7 @@ public final class Schedules {
     /** Lists the schedules that {@link #view(String, String)} finds, of one task, or with null of all tasks. */
     public SchedulePage list(@Nullable String task, ScheduleQuery query) {
         List<Schedule> rows = store.list(
-                task,
-                new ScheduleQuery(query.text(), query.filter(), query.after(), query.atMost(), resumableSince()));
+                task, new ScheduleQuery(query.text(), query.filter(), query.after(), query.atMost(), resumableSince()));
         return new SchedulePage(
                 views(rows),
                 rows.size() < query.atMost() ? null : rows.get(rows.size() - 1).identity());
@@ -472,7 +471,8 @@ public final class Schedules {
         List<Schedule> page = new ArrayList<>();
         // A read leaves out the corrupt rows that it finds, so a short result is not yet the end.
         while (page.size() < atMost) {
-            List<Schedule> rows = store.list(task, new ScheduleQuery("", ScheduleQuery.Filter.ALL, position, atMost + 1));
+            List<Schedule> rows =
+                    store.list(task, new ScheduleQuery("", ScheduleQuery.Filter.ALL, position, atMost + 1));
             if (rows.isEmpty()) {
                 break;
             }

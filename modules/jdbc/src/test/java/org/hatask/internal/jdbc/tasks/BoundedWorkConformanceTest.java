@@ -569,7 +569,8 @@ abstract class BoundedWorkConformanceTest {
         measure(
                 "schedules",
                 300,
-                store -> assertThat(store.schedules().list(null, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 50, Instant.EPOCH)))
+                store -> assertThat(store.schedules()
+                                .list(null, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 50, Instant.EPOCH)))
                         .hasSize(50));
         measure(
                 "due schedules",

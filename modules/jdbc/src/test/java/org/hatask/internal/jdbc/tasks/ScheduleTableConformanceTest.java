@@ -216,7 +216,8 @@ public abstract class ScheduleTableConformanceTest {
         assertThat(readPages(schedules, "ÜB", "post"))
                 .map(Schedule.Identity::id)
                 .containsExactly("Über");
-        assertThat(schedules.list(null, new ScheduleQuery("", ScheduleQuery.Filter.FAILED, null, 10))).isEmpty();
+        assertThat(schedules.list(null, new ScheduleQuery("", ScheduleQuery.Filter.FAILED, null, 10)))
+                .isEmpty();
     }
 
     @Test
@@ -288,7 +289,8 @@ public abstract class ScheduleTableConformanceTest {
                 .containsExactly(model.identity());
         assertThat(schedules.list("mail", new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 10, NOW.plusMillis(1))))
                 .isEmpty();
-        assertThat(schedules.list(null, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 10))).isEmpty();
+        assertThat(schedules.list(null, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 10)))
+                .isEmpty();
     }
 
     private static List<Schedule.Identity> readPages(ScheduleStore schedules, String text, String task) {

@@ -270,7 +270,8 @@ public abstract class ScheduleTransactionConformanceTest {
             });
         } catch (ConcurrencyFailureException e) {
             // Some databases cannot lock such a row, and the application repeats its transaction.
-            assertThat(jdbc().execute((ConnectionCallback<Dialect>) Dialects::of)).isNotInstanceOf(MySqlDialect.class);
+            assertThat(jdbc().execute((ConnectionCallback<Dialect>) Dialects::of))
+                    .isNotInstanceOf(MySqlDialect.class);
             commit(() -> schedules.remove("mail", "a"));
         }
 

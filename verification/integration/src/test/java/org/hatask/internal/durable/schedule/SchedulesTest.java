@@ -171,7 +171,8 @@ class SchedulesTest {
 
     /** Returns the only schedule of the task, after the scheduler has handled a finished run. */
     private Schedule only(String task) {
-        List<Schedule> all = store.schedules().list(task, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, Integer.MAX_VALUE));
+        List<Schedule> all =
+                store.schedules().list(task, new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, Integer.MAX_VALUE));
         assertThat(all).hasSize(1);
         return scheduler().settle(all.get(0).identity()).orElseThrow();
     }
@@ -257,7 +258,8 @@ class SchedulesTest {
         database.now = at("02T02:06");
         scheduler().poll(List.of());
 
-        for (Schedule schedule : store.schedules().list("a", new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 8))) {
+        for (Schedule schedule :
+                store.schedules().list("a", new ScheduleQuery("", ScheduleQuery.Filter.ALL, null, 8))) {
             begin(database.task(schedule.run().id()), NodeLoss.RERUN);
         }
         begin("nightly");
