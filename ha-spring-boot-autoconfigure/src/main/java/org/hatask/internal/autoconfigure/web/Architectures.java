@@ -19,7 +19,7 @@ public final class Architectures {
                 "MASTER tasks run on the elected master, WORKER tasks on the other nodes, ANY tasks on "
                         + "every healthy node";
             case MASTER_SLAVE -> "MASTER tasks run on the master, WORKER tasks on the slaves, ANY tasks on all nodes";
-            case PRIMARY_BACKUP -> "the primary executes every task; the backups refuse tasks and traffic";
+            case PRIMARY_BACKUP -> "the primary executes the tasks; a backup is not ready, and executes only ALL tasks";
         };
         String whenTheMasterFails = !manualElection
                 ? "another node is elected; calls of MASTER tasks wait meanwhile"

@@ -120,7 +120,7 @@ class ConsoleSchedulesTest extends DeskFixture {
             browser.awaitText("#schedules", "1 time missed", "SUCCEEDED");
 
             browser.click(button("Resume mail.send, skips"));
-            browser.awaitText("#confirm", "has missed 1 time", "One run starts at once", "Skip the missed times");
+            browser.awaitText("#confirm", "has missed 1 time", "one run starts at once", "Skip the missed times");
             judge("resume-missed");
             browser.click("#confirm [name=skipMissed]");
             browser.click("#confirm-yes");

@@ -84,6 +84,10 @@ class ConsoleSearchTest extends ConsoleFixture {
             browser.click("#by-partition a");
             browser.awaitText(
                     "#partitions", Partition.of("accounts", 12, keys.getLast()).toString());
+
+            search("accounts/7");
+            browser.awaitText("#by-group", "accounts/7");
+            assertThat(browser.text("#view")).doesNotContain("Partitions of this key");
         } finally {
             nodes.stop("n2");
             nodes.stop("n1");

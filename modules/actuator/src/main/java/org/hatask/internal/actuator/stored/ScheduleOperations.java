@@ -268,8 +268,8 @@ public record ScheduleOperations(TaskManager manager) {
                         + " a whole task name, send the command to the section durable."));
         String others = manager.reads().paused().contains(schedule.task())
                 ? "The whole task name is paused until you resume it in the section durable."
-                : "The task's other schedules are unchanged.";
-        return new ScheduleResponse("This schedule is " + verb + "d. " + missed + others, schedule);
+                : "";
+        return new ScheduleResponse(("This schedule is " + verb + "d. " + missed + others).strip(), schedule);
     }
 
     private static Timing timing(@Nullable String cron, @Nullable String zone) {

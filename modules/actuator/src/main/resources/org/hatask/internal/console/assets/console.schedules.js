@@ -127,7 +127,7 @@ function list({ schedules, pausedTasks, next: nextPage }, { task: name, state, q
   return section(
     {
       id: 'schedules',
-      title: name ? `Schedules of ${name}` : 'All schedules',
+      title: name ? `Schedules of ${name}` : state || q ? 'Matching schedules' : 'All schedules',
       note: q && `whose name or id contains ${q}`,
       tools: filters,
     },
@@ -342,7 +342,8 @@ function totals({ totals: { runs: all, failed: failures, missed, missedFrom } },
   return [
     number(all),
     failures > 0 && h('small', null, failed(`${number(failures)} failed`)),
-    missed > 0 && h('small', null, failed(`${number(missed)} missed, last from ${moment(missedFrom, now)}`)),
+    missed > 0 &&
+      h('small', null, failed(`${number(missed)} missed in all, the latest since ${moment(missedFrom, now)}`)),
   ];
 }
 
@@ -403,13 +404,13 @@ function resumeCommands(schedule, isNamePaused, now) {
         missed.runs === 0
           ? 'The misfire policy starts no late run.'
           : missed.runs === 1
-            ? `One run starts ${start}, for ${moment(missed.first[0], now)}.`
-            : `Each of them gets a run, and the first starts ${start}.`
+            ? `Unless you skip, one run starts ${start}, for ${moment(missed.first[0], now)}.`
+            : `Unless you skip, each of them gets a run, and the first starts ${start}.`
       }`;
   if (!isNamePaused) {
     return scheduleCommand(schedule, {
       verb: 'Resume',
-      effect: `The schedule continues. ${catchUp}`,
+      effect: `The pause ends. ${catchUp}`,
       fields: canSkip ? [{ name: 'skipMissed', label: 'Skip the missed times', isCheckbox: true }] : [],
     });
   }
@@ -420,7 +421,7 @@ function resumeCommands(schedule, isNamePaused, now) {
         verb: 'Resume',
         path: '/durable',
         effect: `All schedules and durable tasks of the name ${task} continue, except schedules with a pause of their own.`,
-        detail: `When this schedule continues: ${catchUp}${canSkip ? ' To prevent that, use Skip missed times first.' : ''}`,
+        detail: `When this schedule continues: ${catchUp}${canSkip ? ' To skip, use Skip missed times first.' : ''}`,
       },
     ),
     canSkip &&

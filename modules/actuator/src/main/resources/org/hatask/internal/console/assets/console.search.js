@@ -104,7 +104,9 @@ function results(report, params, { byId, byKey, byText, groups, scheduled, batch
     : text.length > MAX_LENGTH &&
       `The arguments and errors of tasks were not searched, because the text has more than ${MAX_LENGTH} characters.`;
   // Each text has a partition, so a partition is no sign that the operator has entered the right text.
-  const partitions = groups?.partitions && keyPartitions(groups.partitions, report, now);
+  // Beside the name of a partition, the partition of that text would look like the answer.
+  const namesPartition = text.includes('/') && groupMatches(report, text);
+  const partitions = !namesPartition && groups?.partitions && keyPartitions(groups.partitions, report, now);
   return [
     sections,
     partitions,

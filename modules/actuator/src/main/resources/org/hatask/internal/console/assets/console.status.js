@@ -46,7 +46,7 @@ function line(level, text) {
 function summary(report, now) {
   const { status, master } = report;
   const lasting = start => `since ${moment(start, now)} (${since(start, now)})`;
-  const overall = status.summary + (status.since ? ` · ${lasting(status.since)}` : '');
+  const overall = status.summary + (status.since ? ` · ${status.level.toLowerCase()} ${lasting(status.since)}` : '');
   if (status.level === 'OUTAGE' || !master) {
     return overall;
   }
