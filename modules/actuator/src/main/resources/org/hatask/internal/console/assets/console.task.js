@@ -23,9 +23,9 @@ import {
 import { batchUrl, scheduleUrl, taskUrl, url } from './console.route.js';
 import { indented, moment, number, plural, since } from './console.text.js';
 
-/** Matches the classes of HA Task, of Spring's proxies and of reflection. */
+/** Matches the classes of HA Task, of Spring's proxies, of reflection and of scoped values. */
 const FRAMEWORK_CLASS =
-  /org\.hatask\.(?:internal\.|[A-Z])|org\.springframework\.(?:aop|cglib|transaction\.interceptor)\.|\S*\$\$SpringCGLIB\$\$|jdk\.proxy\d|jdk\.internal\.reflect\.|java\.lang\.(?:reflect|invoke)\./;
+  /org\.hatask\.(?:internal\.|[A-Z])|org\.springframework\.(?:aop|cglib|transaction\.interceptor)\.|\S*\$\$SpringCGLIB\$\$|jdk\.proxy\d|jdk\.internal\.(?:reflect|vm)\.|java\.lang\.(?:reflect\.|invoke\.|ScopedValue)/;
 /** Matches several lines of such frames. A frame from another node starts with the id of that node. */
 const FRAMEWORK_FRAMES = new RegExp(String.raw`((?:\tat (?:node \S+//)?(?:${FRAMEWORK_CLASS.source})[^\n]*\n){2,})`);
 

@@ -27,10 +27,6 @@ public final class BackgroundJobs {
     private final boolean isClient;
     private volatile long wokenForTaskNanos = System.nanoTime() - MIN_WAKE_GAP_NANOS;
 
-    public BackgroundJobs(WorkerSettings settings, TaskStoreMonitor storeMonitor) {
-        this(settings, storeMonitor, /* isClient= */ false);
-    }
-
     /** @param isClient whether to start only the jobs that {@linkplain Job#runsInClient run in a client} */
     public BackgroundJobs(WorkerSettings settings, TaskStoreMonitor storeMonitor, boolean isClient) {
         this.isClient = isClient;

@@ -114,7 +114,7 @@ class ManyNamesTest {
         store = countClaims(stores.open());
         start = store.now().minusSeconds(5);
         TaskStoreMonitor monitor = new TaskStoreMonitor(Clock.systemUTC());
-        jobs = spy(new BackgroundJobs(SETTINGS, monitor));
+        jobs = spy(new BackgroundJobs(SETTINGS, monitor, /* isClient= */ false));
         doAnswer(call -> actions.put(call.getArgument(0), call.getArgument(1)))
                 .when(jobs)
                 .start(any(), any());

@@ -138,7 +138,7 @@ class OrderedPrefetchTest {
     void startLoop() {
         store = stores.open();
         TaskStoreMonitor monitor = new TaskStoreMonitor(Clock.systemUTC());
-        jobs = spy(new BackgroundJobs(SETTINGS, monitor));
+        jobs = spy(new BackgroundJobs(SETTINGS, monitor, /* isClient= */ false));
         doAnswer(call -> actions.put(call.getArgument(0), call.getArgument(1)))
                 .when(jobs)
                 .start(any(), any());

@@ -128,7 +128,7 @@ class StandalonePauseTest {
         store = stores.open();
         node = new DurableDependencies(engine, "");
         TaskStoreMonitor monitor = new TaskStoreMonitor(Clock.systemUTC());
-        jobs = spy(new BackgroundJobs(SETTINGS, monitor));
+        jobs = spy(new BackgroundJobs(SETTINGS, monitor, /* isClient= */ false));
         doAnswer(call -> actions.put(call.getArgument(0), call.getArgument(1)))
                 .when(jobs)
                 .start(any(), any());
