@@ -674,7 +674,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
         assertThat(refusal(n1, CommandKind.PROMOTE, "n7", null))
                 .contains("no member n7")
-                .contains("n1, n2, n9");
+                .contains("n1, n2 and n9");
         assertThat(refusal(n1, CommandKind.PROMOTE, "n9", null)).contains("ha.node.master-eligible");
         assertThat(refusal(n1, CommandKind.PROMOTE, "n1", null)).contains("is master already");
         assertThat(refusal(n1, CommandKind.PROMOTE, "n2", 7L))
