@@ -20,8 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.TransactionTimedOutException;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @NeedsDatabase(DatabaseKind.MARIADB)
@@ -59,22 +61,27 @@ class MariaDbFenceTest extends FenceConformanceTest {
     @Test
     void aPassThatTimesOutLeavesSnapshotIsolationOn() throws SQLException {
         assumeTrue(server.url().startsWith("jdbc:mariadb:"), "MySQL has no such variable");
-        try (Connection waiting = dataSource().getConnection();
-                Connection holding = dataSource().getConnection()) {
-            DataSource single = new SingleConnectionDataSource(waiting, true);
-            TableFence node =
-                    new TableFence(single, new Schema("ha_", Schema.Mode.CHECK), "desk", null, Duration.ofMinutes(1));
-            TransactionTemplate timed = new TransactionTemplate(new DataSourceTransactionManager(single));
-            node.afterPropertiesSet();
+        DataSource source = dataSource();
+        TableFence node =
+                new TableFence(source, new Schema("ha_", Schema.Mode.CHECK), "desk", null, Duration.ofMinutes(1));
+        node.afterPropertiesSet();
+        DataSourceTransactionManager manager = new DataSourceTransactionManager(source);
+        DefaultTransactionDefinition timed = new DefaultTransactionDefinition();
+        timed.setTimeout(1);
+        try (Connection holding = source.getConnection()) {
             holding.setAutoCommit(false);
             SqlSession.execute(holding, List.of("INSERT INTO ha_fence (name, epoch, passes) VALUES ('desk', 1, 0)"));
-            timed.setTimeout(1);
+            TransactionStatus transaction = manager.getTransaction(timed);
+            try {
+                assertThatThrownBy(() -> node.pass("desk", 1))
+                        .isInstanceOfAny(QueryTimeoutException.class, TransactionTimedOutException.class);
 
-            assertThatThrownBy(() -> timed.executeWithoutResult(_ -> node.pass("desk", 1)))
-                    .isInstanceOfAny(QueryTimeoutException.class, TransactionTimedOutException.class);
-
-            assertThat(SqlSession.queryText(waiting, "SELECT @@innodb_snapshot_isolation"))
-                    .isEqualTo("1");
+                Connection waiting = DataSourceUtils.getConnection(source);
+                assertThat(SqlSession.queryText(waiting, "SELECT @@innodb_snapshot_isolation"))
+                        .isEqualTo("1");
+            } finally {
+                manager.rollback(transaction);
+            }
         }
     }
 
