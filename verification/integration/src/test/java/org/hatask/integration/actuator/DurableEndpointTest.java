@@ -247,7 +247,7 @@ class DurableEndpointTest {
         HttpResponse<String> response = post("{\"action\": \"pause\", \"task\": \"desk.notes\"}");
 
         assertThat(response.statusCode()).isEqualTo(404);
-        assertThat(response.body()).contains("desk.notes", "desk.many, desk.note");
+        assertThat(response.body()).contains("desk.notes", "desk.many and desk.note");
         assertThat(json(get("")).get("pausedTasks").toString()).doesNotContain("desk.notes");
     }
 

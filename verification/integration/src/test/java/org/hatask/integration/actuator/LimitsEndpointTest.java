@@ -161,7 +161,7 @@ class LimitsEndpointTest {
             {'action': 'change', 'name': 'shops', 'rate': '5/60'}          | 400 | such as 60ms, 60s
             {'action': 'change', 'name': 'shops', 'rate': '5/+60'}         | 400 | such as 100/1m
             {'action': 'restore', 'name': 'shops', 'rate': '5/1s'}         | 400 | Leave out
-            {'action': 'change', 'name': 'shop', 'concurrency': 1}         | 404 | [desk.apply, erp, shops]
+            {'action': 'change', 'name': 'shop', 'concurrency': 1}         | 404 | desk.apply, erp and shops
             {'action': 'restore', 'name': 'shop'}                          | 404 | No running node declares
             """)
     void anInvalidCommandIsExplainedAndChangesNothing(String command, int status, String message) throws Exception {
@@ -241,7 +241,7 @@ class LimitsEndpointTest {
         assertThat(state(next.get(2))).isEqualTo(TaskState.PENDING);
 
         assertThat(endpoint.post("/durable", "{'action': 'cancel', 'task': 'desk.apply', 'state': 'failed'}", 200))
-                .contains("stop: 28.");
+                .contains("28 tasks were cancelled or asked to stop.");
 
         await().until(() -> next.stream().allMatch(id -> state(id) == TaskState.SUCCEEDED)
                 && concerns().isEmpty());
