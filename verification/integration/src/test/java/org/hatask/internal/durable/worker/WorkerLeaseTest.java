@@ -42,7 +42,8 @@ class WorkerLeaseTest {
     private final TaskStoreMonitor watch = new TaskStoreMonitor(time.withZone(ZoneOffset.UTC));
     private final WorkerLease lease = new WorkerLease(
             flaky.store(), watch, aNode("n1", "abc").build(), LENGTH, nanos::get, told::incrementAndGet);
-    private final BackgroundJobs jobs = new BackgroundJobs(new WorkerSettings(LENGTH, 1, LENGTH, LENGTH), watch, /* isClient= */ false);
+    private final BackgroundJobs jobs =
+            new BackgroundJobs(new WorkerSettings(LENGTH, 1, LENGTH, LENGTH), watch, /* isClient= */ false);
 
     @BeforeEach
     void register() {
