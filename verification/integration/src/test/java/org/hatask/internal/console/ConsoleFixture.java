@@ -108,7 +108,9 @@ abstract class ConsoleFixture {
 
     static void confirm(String button) {
         browser.click(button);
-        browser.evaluate("document.getElementById('notice-button').click()");
+        // A command for many tasks counts them first, and a click on the notice's button would stop that count.
+        browser.awaitTrue("document.getElementById('confirm').open");
+        browser.execute("document.getElementById('notice').hidden = true");
         browser.click("#confirm-yes");
         browser.awaitTrue("document.querySelector('#notice[data-kind=done]:not([hidden])')");
     }
