@@ -149,7 +149,7 @@ public record ScheduleOperations(TaskManager manager) {
                         view.defaultZone(),
                         byIndex(view.recentRunIds(), batches),
                         manager.batches().startsBatch(view.schedule().task()),
-                        view.missedTimes().get()))
+                        view.missedTimes()))
                 .toList();
     }
 
@@ -241,7 +241,7 @@ public record ScheduleOperations(TaskManager manager) {
         Schedules schedules = manager.schedules();
         String missed = schedules
                 .view(task, id)
-                .map(view -> view.missedTimes().get())
+                .map(Schedules.ScheduleView::missedTimes)
                 .map(times -> describe(times, skipsMissed ? 0 : times.runs()))
                 .orElse("");
         return pausedOrResumed(

@@ -25,13 +25,10 @@ import org.hatask.Misfire;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
-import org.hatask.internal.definition.CronTimes.NoProgressException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.Chunks;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.ScheduledRun;
-import org.hatask.internal.durable.model.StoredTimes;
-import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -41,7 +38,6 @@ import org.hatask.internal.durable.schedule.ScheduleStore.Change;
 import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.durable.transaction.Transaction;
 import org.hatask.internal.execute.StoredContext;
-import org.hatask.internal.value.ScheduleValue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,7 +63,7 @@ public final class Schedules {
      * @param recentRunIds the task for each index of {@link HaSchedule#recentRuns}
      * @param lastRunId the task of {@link HaSchedule#last}, or null
      * @param failedRunId the task of {@link HaSchedule#failedAt} if it can be retried now, or null
-     * @param missedTimes computes the times that have passed during the current pause; null if there are none
+     * @param missedTimes the times that have passed during the current pause; null if there are none
      */
     public record ScheduleView(
             HaSchedule schedule,
@@ -75,7 +71,7 @@ public final class Schedules {
             List<String> recentRunIds,
             @Nullable String lastRunId,
             @Nullable String failedRunId,
-            Supplier<@Nullable MissedTimes> missedTimes) {}
+            @Nullable MissedTimes missedTimes) {}
 
     /**
      * One page of schedules.
@@ -128,8 +124,8 @@ public final class Schedules {
         Schedule wanted = newSchedule(call, context, id, timing);
         Optional<Schedule> stored = findActive(call.task().name(), id);
         stored.ifPresent(existing -> requireNoConflict(existing, wanted));
-        return view(stored.map(existing -> replace(existing, wanted)).orElse(wanted))
-                .schedule();
+        return withRuns(stored.map(existing -> replace(existing, wanted)).orElse(wanted))
+                .value();
     }
 
     private Schedule newSchedule(CheckedCall call, String context, String id, Timing timing) {
@@ -267,7 +263,7 @@ public final class Schedules {
     public Optional<HaSchedule> dismiss(String task, String id) {
         return findSettled(task, id).map(schedule -> {
             scheduler.unresolvedFailure(schedule).ifPresent(run -> write(run.id(), scheduler::resolve));
-            return view(schedule).schedule();
+            return withRuns(schedule).value();
         });
     }
 
@@ -414,7 +410,7 @@ public final class Schedules {
             pollSoon.run();
         });
         settled.complete(Optional.empty()); // Has an effect only if the action waits for a commit.
-        return view(settled.join().orElse(change.schedule())).schedule();
+        return withRuns(settled.join().orElse(change.schedule())).value();
     }
 
     private static void afterCommit(Runnable action) {
@@ -430,7 +426,7 @@ public final class Schedules {
     }
 
     public Optional<HaSchedule> find(String task, String id) {
-        return findActive(task, id).map(row -> view(row).schedule());
+        return findActive(task, id).map(row -> withRuns(row).value());
     }
 
     /** Returns how long the recent successful runs of the task's schedule took, if they needed only one attempt. */
@@ -449,7 +445,7 @@ public final class Schedules {
         return store.find(new Schedule.Identity(task, id))
                 .filter(row ->
                         row.endedAt() == null || (id.isEmpty() && !row.endedAt().isBefore(resumableSince())))
-                .map(this::view);
+                .map(row -> withRuns(row).view(tasks.now()));
     }
 
     private Instant resumableSince() {
@@ -461,7 +457,7 @@ public final class Schedules {
         List<Schedule> rows = store.list(
                 task, new ScheduleQuery(query.text(), query.filter(), query.after(), query.atMost(), resumableSince()));
         return new SchedulePage(
-                views(rows),
+                withRuns(rows).stream().map(row -> row.view(tasks.now())).toList(),
                 rows.size() < query.atMost() ? null : rows.get(rows.size() - 1).identity());
     }
 
@@ -479,7 +475,7 @@ public final class Schedules {
             rows.stream().limit(atMost - page.size()).forEach(page::add);
             position = rows.get(rows.size() - 1).identity();
         }
-        return views(page).stream().map(ScheduleView::schedule).toList();
+        return withRuns(page).stream().map(ScheduleWithRuns::value).toList();
     }
 
     private Optional<Schedule> findSettled(String task, String id) {
@@ -490,69 +486,16 @@ public final class Schedules {
         return store.find(new Schedule.Identity(task, id)).filter(Schedule::isActive);
     }
 
-    private ScheduleView view(Schedule schedule) {
-        return views(List.of(schedule)).get(0);
+    private ScheduleWithRuns withRuns(Schedule schedule) {
+        return withRuns(List.of(schedule)).getFirst();
     }
 
-    private List<ScheduleView> views(List<Schedule> schedules) {
+    private List<ScheduleWithRuns> withRuns(List<Schedule> schedules) {
         Map<String, TaskRecord> runs =
                 scheduler.summaries(schedules.stream().flatMap(Schedule::runIds).toList());
         Set<String> pausedTasks = tasks.paused();
         return schedules.stream()
-                .map(schedule -> view(schedule, runs, pausedTasks))
+                .map(schedule -> ScheduleWithRuns.of(schedule, runs, pausedTasks))
                 .toList();
-    }
-
-    private ScheduleView view(Schedule schedule, Map<String, TaskRecord> runs, Set<String> pausedTasks) {
-        RunHistory history = schedule.history();
-        TaskRecord run = schedule.run() == null ? null : runs.get(schedule.run().id());
-        TaskRecord failed = history.failedRunId() == null ? null : runs.get(history.failedRunId());
-        if (run != null && !run.state().isOpen()) {
-            try {
-                // The scheduler is about to store this change.
-                return view(schedule.afterRun(run, failed), runs, pausedTasks);
-            } catch (NoProgressException e) {
-                log.debug("Schedule {} is shown with its finished run", schedule.identity(), e);
-            }
-        }
-        Instant dueAt = run != null ? run.view().dueAt() : schedule.dueAt();
-        boolean isDropped = schedule.identity().isDeclared() && !schedule.isActive();
-        HaSchedule view = new ScheduleValue(
-                schedule.identity().task(),
-                schedule.identity().id(),
-                schedule.timetable().timings(),
-                schedule.declaredTimings(),
-                schedule.misfire(),
-                run == null ? TaskState.PENDING : run.state(),
-                isDropped ? null : unlessNever(schedule.timetable().next()),
-                unlessNever(dueAt),
-                lastRun(run, history),
-                history.recent().stream().map(RunHistory.PastRun::run).toList(),
-                failed == null ? null : failed.failedAt(),
-                history.totals(),
-                schedule.paused() || pausedTasks.contains(schedule.identity().task()),
-                isDropped || schedule.timetable().hasEnded());
-        List<String> ids = history.recent().stream().map(RunHistory.PastRun::id).toList();
-        return new ScheduleView(
-                view,
-                schedule.timetable().zone(),
-                ids,
-                run != null && run.attempt() > 0
-                        ? run.id()
-                        : ids.stream().findFirst().orElse(null),
-                failed != null && Scheduler.isUnresolved(failed) ? failed.id() : null,
-                () -> view.paused() && !isDropped ? MissedTimes.of(schedule, run, tasks.now()) : null);
-    }
-
-    private static @Nullable Instant unlessNever(@Nullable Instant time) {
-        return StoredTimes.NEVER.equals(time) ? null : time;
-    }
-
-    private static HaSchedule.@Nullable Run lastRun(@Nullable TaskRecord run, RunHistory history) {
-        TaskAttempt attempt = run == null ? null : run.lastAttempt();
-        if (run != null && attempt != null) {
-            return RunHistory.view(run, attempt, attempt.endedAt());
-        }
-        return history.recent().isEmpty() ? null : history.recent().get(0).run();
     }
 }

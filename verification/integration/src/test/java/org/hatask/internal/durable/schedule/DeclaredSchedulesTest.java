@@ -413,9 +413,7 @@ class DeclaredSchedulesTest {
         Schedules.ScheduleView view = schedules.view("a", "").orElseThrow();
         assertThat(view.schedule().ended()).isTrue();
         assertThat(view.schedule().dueAt()).isNull();
-        assertThat(schedules.list(null, all).views())
-                .extracting(Schedules.ScheduleView::schedule)
-                .containsExactly(view.schedule());
+        assertThat(schedules.list(null, all).views()).containsExactly(view);
 
         database.now = database.now.plus(DeclaredSchedules.RESUMABLE_FOR);
         pass(1);

@@ -480,7 +480,7 @@ class SchedulesTest {
     }
 
     private static MissedTimes missedTimes(Schedules node, String task, String id) {
-        return node.view(task, id).orElseThrow().missedTimes().get();
+        return node.view(task, id).orElseThrow().missedTimes();
     }
 
     @ParameterizedTest
