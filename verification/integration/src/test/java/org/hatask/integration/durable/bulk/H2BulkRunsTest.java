@@ -91,13 +91,14 @@ class H2BulkRunsTest extends BulkRunsTest {
         script.withBadItem = _ -> {
             throw new IllegalArgumentException("Bad item");
         };
+        submit("oneSlot", 30);
+        assertOnlyBadItemIs(FAILED);
+        reset();
 
         submit("oneSlot", 150);
 
-        assertOnlyBadItemIs(FAILED);
-        assertThat(script.runs.subList(script.runs.indexOf(List.of(script.badItem())), script.runs.size()))
-                .map(List::size)
-                .contains(20);
+        assertOneEffectExcept();
+        assertThat(script.runs).map(List::size).contains(20);
     }
 
     @Test
