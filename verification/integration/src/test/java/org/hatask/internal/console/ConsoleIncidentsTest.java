@@ -210,6 +210,7 @@ class ConsoleIncidentsTest extends ConsoleFixture {
 
             proxy.cutAndBlock();
             awaitConcern("n1 left the cluster unexpectedly");
+            assertThat(browser.text("#concerns")).containsPattern("unexpectedly \\([^)]+ ago\\)");
             show("nodes");
             browser.awaitText("#nodes", "GONE", "Nodes lost before n2 started");
             picture("lost-node");

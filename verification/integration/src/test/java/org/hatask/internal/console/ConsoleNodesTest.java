@@ -31,7 +31,7 @@ class ConsoleNodesTest extends DeskFixture {
         String worker = nodes.workerIds().get(0);
         open("n1", "nodes");
         awaitLevel("OK");
-        // On a busy machine, a late report hides the commands, and a hidden button loses the focus.
+        // On a busy machine, a late report hides the commands, and a hidden button takes no key.
         browser.execute("document.styleSheets[0].insertRule('[data-action] { visibility: visible !important }')");
 
         focus(button("Drain " + worker));

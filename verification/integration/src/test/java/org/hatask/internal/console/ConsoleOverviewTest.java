@@ -91,7 +91,8 @@ class ConsoleOverviewTest extends DeskFixture {
         browser.goTo("#/tasks?state=RUNNING");
         browser.click("#durable tbody th a");
         browser.awaitText("#attempts", "RUNNING");
-        browser.awaitTrue(HAS_COMMANDS);
+        browser.awaitTrue("(found => (found?.focus(), document.activeElement === found))"
+                + "(document.querySelector('#tools [data-action=cancel]'))");
 
         browser.execute("""
             window.realFetch = fetch;
@@ -100,9 +101,11 @@ class ConsoleOverviewTest extends DeskFixture {
         browser.awaitText("#problem", "may be old");
         assertThat(browser.evaluate(HAS_COMMANDS).asBoolean()).isFalse();
         assertClocksStandStill();
+        browser.awaitTrue("document.activeElement === document.body");
 
         browser.execute("window.fetch = realFetch");
         browser.awaitTrue(HAS_COMMANDS);
+        browser.awaitTrue("document.activeElement.matches('#tools [data-action=cancel]')");
     }
 
     /** Compares the view before and after two changes of the status line, whose clock keeps running. */

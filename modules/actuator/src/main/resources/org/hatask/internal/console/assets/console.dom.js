@@ -63,6 +63,24 @@ function keepFocus(around) {
   }
 }
 
+/** The command that had the focus when the page became old. */
+let hiddenFocus = null;
+
+/** Sets a class that marks the page as old and hides its commands. A command gets its focus back when it is visible again. */
+export function markOld(className, isOld) {
+  const page = document.documentElement;
+  if (isOld && document.activeElement?.matches('[data-action]')) {
+    hiddenFocus = document.activeElement;
+  }
+  page.classList.toggle(className, isOld);
+  if (hiddenFocus && !page.matches('.old, .old-data')) {
+    if (document.activeElement === document.body) {
+      hiddenFocus.focus({ preventScroll: true });
+    }
+    hiddenFocus = null;
+  }
+}
+
 function keyOf(node) {
   return node.dataset?.key ?? node.id;
 }

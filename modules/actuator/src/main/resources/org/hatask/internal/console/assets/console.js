@@ -13,7 +13,7 @@
 
 import { exposed, readReport, showsValues } from './console.actuator.js';
 import { batchView, batchesView } from './console.batches.js';
-import { $, h, show } from './console.dom.js';
+import { $, h, markOld, show } from './console.dom.js';
 import { groupView } from './console.groups.js';
 import { nodesView } from './console.nodes.js';
 import { overviewView } from './console.overview.js';
@@ -179,7 +179,7 @@ function renderView() {
     const isDataOld = Boolean(problem && data);
     const age = isReportOld(node) ? 0 : Date.now() - receivedAt;
     shown.stoppedAt = isDataOld ? (shown.stoppedAt ?? Date.parse(report.now) + shown.receivedAt - receivedAt) : null;
-    document.documentElement.classList.toggle('old-data', isDataOld);
+    markOld('old-data', isDataOld);
     const context = { report, params, now: shown.stoppedAt ?? Date.parse(report.now) + age, age, data };
     show($('cluster'), report.cluster);
     show($('tools'), view.tools?.(context));

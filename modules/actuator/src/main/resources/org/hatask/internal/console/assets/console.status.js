@@ -1,6 +1,6 @@
 // Renders the status line and the concerns, which every view shows.
 
-import { $, h, show } from './console.dom.js';
+import { $, h, markOld, show } from './console.dom.js';
 import { candidates, drainProgress, masterWord } from './console.nodes.js';
 import { link } from './console.parts.js';
 import { batchUrl, failuresUrl, scheduleUrl, taskUrl, url } from './console.route.js';
@@ -8,6 +8,8 @@ import { duration, moment, plural, since } from './console.text.js';
 
 /** A report older than this is marked as stale. */
 const STALE_AFTER = 3500;
+/** The concerns of these runbooks tell of an event, and not of a state. */
+const EVENT_RUNBOOKS = ['node-gone', 'failed-after-commit', 'store-went-back'];
 
 /** Returns whether the node has stopped sending reports. */
 export function isReportOld({ report, receivedAt, problem }) {
@@ -19,7 +21,7 @@ export function showStatus({ report, receivedAt, problem }) {
   const age = Date.now() - receivedAt;
   const isOld = isReportOld({ report, receivedAt, problem });
   const now = Date.parse(report?.now) + (isOld ? 0 : age);
-  document.documentElement.classList.toggle('old', isOld);
+  markOld('old', isOld);
   if (isOld) {
     const detail = report
       ? `The data below is ${duration(age)} old, from ${moment(report.now, now + age)}.`
@@ -122,12 +124,18 @@ function item(concern, now, remedy, linked = concern) {
     },
     concern.node && [h('b', null, concern.node), ' '],
     concern.text,
-    concern.since && h('span', { class: 'since' }, ` (for ${since(concern.since, now)})`),
+    concern.since && h('span', { class: 'since' }, ` (${formatAge(concern, now)})`),
     concern.progress && `. ${concern.progress}.`,
     remedy && h('span', { class: 'remedy' }, `. ${remedy}.`),
     ' ',
     subjectLink(linked),
   );
+}
+
+/** Says how long a state has lasted, or how long ago an event happened. A concern with a progress tells of a drain command. */
+function formatAge(concern, now) {
+  const isEvent = concern.progress || EVENT_RUNBOOKS.includes(concern.runbook);
+  return isEvent ? `${since(concern.since, now)} ago` : `for ${since(concern.since, now)}`;
 }
 
 /** Returns pairs of a key and its values, in the order of the first values. */
