@@ -106,7 +106,7 @@ class AppointedMasterOutageTest {
                 HaReport report =
                         await().until(nodes.bean(id, HaEndpoint.class)::report, each -> each.masterless() != null);
                 assertThat(report.masterless().since()).isAfter(outage.plusSeconds(5));
-                assertThat(report.status().toString()).contains("The appointed node becomes master when ZooKeeper");
+                assertThat(report.status().toString()).contains("The appointed node becomes primary when ZooKeeper");
             }
             await().until(() -> EVENTS.contains("bean stopped") && !isReady(nodes, "n1"));
         }

@@ -79,7 +79,7 @@ class ReachabilityTest {
                     nodes,
                     "n2",
                     "is master and cannot be reached " + error,
-                    "stays master until you promote",
+                    "keeps its role until you promote",
                     "ha.link.announced-port on n1");
             awaitStatus(
                     nodes, "n1", "cannot be reached " + error, "ha.link.announced-port on n1", "ha.link.enabled=false");

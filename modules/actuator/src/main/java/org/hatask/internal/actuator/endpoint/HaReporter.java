@@ -248,6 +248,7 @@ public final class HaReporter {
                 master(view),
                 masterless(view, self),
                 isElectionManual(),
+                architecture.topology().equals("primary-backup"),
                 members.members(view, groups, statistics, findings),
                 groups,
                 departed,

@@ -57,27 +57,33 @@ final class MasterCheck implements Check {
                     ? ""
                     : ". The last one was " + masterless.former() + ", in epoch " + masterless.epoch();
             Instant since = masterless == null ? null : masterless.since();
-            return critical(Runbook.NO_MASTER, null, "There is no master" + former, since, noMasterRemedy(input));
+            return critical(
+                    Runbook.NO_MASTER,
+                    null,
+                    "There is no " + input.masterWord() + former,
+                    since,
+                    noMasterRemedy(input));
         }
+        String role = "is " + input.masterWord();
         HaReport.MemberInfo node =
                 input.members().stream().filter(input::isMaster).findFirst().orElse(null);
         if (node == null) {
             return critical(
                     Runbook.NO_MASTER,
                     master.id(),
-                    "is master but not a member, so calls cannot reach it",
+                    role + " but not a member, so calls cannot reach it",
                     null,
                     "Check the node's log");
         }
         if (input.isUnreachable(node)) {
-            return unreachable(input, node, "is master", noMasterRemedy(input));
+            return unreachable(input, node, role, noMasterRemedy(input));
         }
         return node.acceptsTasks()
                 ? null
                 : critical(
                         Runbook.NO_MASTER,
                         node.id(),
-                        "is master but does not accept tasks from other nodes",
+                        role + " but does not accept tasks from other nodes",
                         null,
                         "Check the node's log");
     }
@@ -92,12 +98,13 @@ final class MasterCheck implements Check {
                 NodeCheck.remedyIfUnreachable(
                         link,
                         remedy,
-                        "The node is running, and stays master until you promote a node that the others can reach. "));
+                        "The node is running, and keeps its role until you promote a node that the others can reach. "));
     }
 
     private static String noMasterRemedy(StatusInput input) {
         if (!input.isConnected()) {
-            String outcome = input.manualElection() ? "The appointed node becomes master" : "A master is elected";
+            String outcome =
+                    input.manualElection() ? "The appointed node becomes " + input.masterWord() : "A master is elected";
             return outcome + " when " + (input.isDatabase() ? "the database" : "ZooKeeper") + " is reachable again";
         }
         if (input.manualElection()) {
@@ -131,7 +138,7 @@ final class MasterCheck implements Check {
                     "There is no master for " + GroupReporter.formatGroups(masterless),
                     since,
                     input.master() == null || input.masterless() != null
-                            ? "Groups are assigned as soon as the cluster has a master"
+                            ? "Groups are assigned as soon as the cluster has a " + input.masterWord()
                             : "Start or resume a master-eligible node. If a node is drained for the group, resume it "
                                     + "with the parameter 'group'"));
         }

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param master the master, or null. During a coordination outage, this is the last known master
  * @param masterless the current period without a master, or null
  * @param manualElection whether an operator chooses the master
+ * @param hasBackups whether the topology is {@code primary-backup}
  * @param blockingTasks the {@code MASTER} tasks that block their current masters
  * @param work the work reports by node id
  * @param diagnosis the table of the failing tasks and nodes
@@ -57,6 +58,7 @@ public record StatusInput(
         HaReport.@Nullable MasterInfo master,
         HaReport.@Nullable Masterless masterless,
         boolean manualElection,
+        boolean hasBackups,
         List<HaReport.MemberInfo> members,
         List<HaReport.GroupInfo> groups,
         List<HaReport.DepartureInfo> departed,
@@ -97,6 +99,11 @@ public record StatusInput(
             categories.add(TaskCategory.DURABLE);
         }
         return categories;
+    }
+
+    /** Returns what the topology calls the master of the cluster. */
+    String masterWord() {
+        return hasBackups ? "primary" : "master";
     }
 
     boolean isMaster(HaReport.MemberInfo node) {

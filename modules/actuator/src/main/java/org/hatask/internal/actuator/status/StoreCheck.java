@@ -34,7 +34,8 @@ final class StoreCheck implements Check {
                     (input.isDatabase()
                                     ? "Coordination in the database is interrupted ("
                                     : "ZooKeeper is unreachable (")
-                            + coordination.state() + "). Master and members are shown as last known",
+                            + coordination.state() + "). The " + input.masterWord()
+                            + " and the members are shown as last known",
                     coordination.since(),
                     "Check that " + (input.isDatabase() ? "the database" : "a majority of the ZooKeeper servers")
                             + " is running and reachable at " + coordination.connectString()

@@ -22,7 +22,7 @@ final class WorkCheck implements Check {
     @Override
     public List<Finding> run(StatusInput input) {
         List<Finding> found = new ArrayList<>();
-        input.blockingTasks().forEach(task -> found.add(blockedMaster(task)));
+        input.blockingTasks().forEach(task -> found.add(blockedMaster(task, input)));
         Set<String> blocking = found.stream().map(Finding::id).collect(Collectors.toSet());
         findings(input.diagnosis().accounts().stream().filter(Account::hasConcern)).stream()
                 .filter(finding -> !blocking.contains(finding.id()))
@@ -39,11 +39,11 @@ final class WorkCheck implements Check {
         return found;
     }
 
-    private static Finding blockedMaster(BlockingMasterTask task) {
+    private static Finding blockedMaster(BlockingMasterTask task, StatusInput input) {
         return Finding.critical(
                         Runbook.TASK_FAILING,
                         task.node(),
-                        "is master, and its task " + task.task() + " " + quote(task.how()),
+                        "is " + input.masterWord() + ", and its task " + task.task() + " " + quote(task.how()),
                         null,
                         "Check the node's log, or take a thread dump with jcmd Thread.dump_to_file. Promote another node"
                                 + " if the cause is on this node; set slowAfter if a long duration is normal")

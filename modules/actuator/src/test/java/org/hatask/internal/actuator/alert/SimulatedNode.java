@@ -214,6 +214,7 @@ final class SimulatedNode implements HealthListener {
                 member.masterInfo(),
                 member.masterless(),
                 false,
+                false,
                 view.members().stream()
                         .map(node -> member.memberInfo(node, healthOf(node)))
                         .toList(),

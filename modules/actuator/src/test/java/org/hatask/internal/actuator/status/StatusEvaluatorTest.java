@@ -56,6 +56,7 @@ class StatusEvaluatorTest {
     private final StatusEvaluator evaluator = new StatusEvaluator();
     private Instant now = NOON.plusSeconds(60);
     private boolean operated;
+    private boolean hasBackups;
     private boolean stopping;
     private Instant joiningSince;
     private HaReport.OwnNode self = SELF;
@@ -109,6 +110,7 @@ class StatusEvaluatorTest {
                 master,
                 masterless,
                 operated,
+                hasBackups,
                 List.of(members),
                 groups,
                 departed,
@@ -284,6 +286,25 @@ class StatusEvaluatorTest {
         operated = true;
         assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns().get(0).remedy())
                 .isEqualTo("Promote a node");
+    }
+
+    @Test
+    void withBackupsTheConcernsCallTheMasterPrimary() {
+        operated = true;
+        hasBackups = true;
+        blockingTasks = List.of(new BlockingMasterTask("n1", "mail", TaskCategory.MASTER, "hangs"));
+        assertThat(texts(evaluate(member("n1", "a", "UP", HEALTHY)), Severity.CRITICAL))
+                .containsExactly("n1 is primary, and its task mail hangs");
+
+        blockingTasks = List.of();
+        master = new HaReport.MasterInfo("n2", "b", 4, NOON, "promotion");
+        assertThat(texts(evaluate(member("n1", "a", "UP", HEALTHY), member("n2", "b", "UP", LOST)), Severity.CRITICAL))
+                .containsExactly("n2 is primary and cannot be reached");
+
+        master = null;
+        masterless = new HaReport.Masterless(NOON, "n2", 4L);
+        assertThat(texts(evaluate(member("n1", "a", "UP", HEALTHY)), Severity.CRITICAL))
+                .containsExactly("There is no primary. The last one was n2, in epoch 4");
     }
 
     @Test
